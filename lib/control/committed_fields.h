@@ -24,6 +24,7 @@ struct committed_answer {
     struct hex zxid; /* of the last transaction that the leader has applied */
     bool exists;
     struct hex mzxid;
+    struct hex owner; /* the session of an ephemeral znode */
     int64_t children, size;
     const char *data; /* in base64 */
 };

@@ -12,7 +12,7 @@ enum { COPIES_MOST = 32 };
 
 /* A znode at one zxid. */
 struct znode_state {
-    int64_t zxid, mzxid, n_children;
+    int64_t zxid, mzxid, owner, n_children;
     struct slice path, data;
 };
 
@@ -58,6 +58,7 @@ static bool put_znode(struct json_writer *w, const struct znode_state *state, in
 {
     int64_t size = state->data.len > 0 ? state->data.len : 0, left = size - offset;
     FIELD_PUT(w, committed_answer, mzxid, state->mzxid);
+    if (state->owner) FIELD_PUT(w, committed_answer, owner, state->owner);
     FIELD_PUT(w, committed_answer, children, state->n_children);
     FIELD_PUT(w, committed_answer, size, size);
     if (offset < 0 || left <= 0) return false;
@@ -98,7 +99,8 @@ static void read_committed(struct messages *o, struct slice line)
     if (copy) {
         if (!put_znode(w, &(*copy)->state, offset)) remove_copy(copy);
     } else if (n) {
-        const struct znode_state state = {tree_zxid(tree), n->mzxid, znode_child_count(n), path, znode_data(n)};
+        int64_t owner = znode_is_ephemeral(n) ? znode_owner(n) : 0;
+        const struct znode_state state = {tree_zxid(tree), n->mzxid, owner, znode_child_count(n), path, znode_data(n)};
         if (put_znode(w, &state, offset) && reads_all && offset == 0) add_copy(o, state);
     }
     control_end(w);

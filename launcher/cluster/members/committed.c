@@ -65,6 +65,7 @@ static bool take_part(struct committed *c, const json_t *end, int64_t *mzxid)
     c->zxid = FIELD(answer, committed_answer, zxid);
     c->znode.exists = FIELD(answer, committed_answer, exists);
     c->znode.n_children = FIELD(answer, committed_answer, children);
+    c->znode.owner = FIELD(answer, committed_answer, owner);
 
     /* A new leader has no copy. If its znode has changed, the data are read again from the first byte. */
     bool has_changed = c->znode.data.len > 0 && FIELD(answer, committed_answer, mzxid) != *mzxid;

@@ -11,6 +11,7 @@ struct znode_value {
     int64_t n_children;
     struct bytes data;
     int64_t unread_size; /* the size of the data if they were not read; else 0 */
+    int64_t owner;       /* the session of an ephemeral znode, if a zkserver has reported it; else 0 */
 };
 
 enum data_need {

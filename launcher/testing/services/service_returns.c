@@ -20,6 +20,12 @@ struct counting {
     size_t n_lost;
 };
 
+/* The sessions that one count compares. */
+struct subset {
+    int64_t pid; /* 0: those of all processes */
+    bool only_stateful;
+};
+
 bool service_session_is_of_start(const struct service_session *session, int64_t started_us, int64_t exited_us)
 {
     return session->connected_us >= started_us && session->opened_us <= exited_us;
@@ -51,8 +57,15 @@ static bool is_more_likely(const struct service_session *one, const struct servi
     return !other || other->seems_replaced || !one->seems_replaced;
 }
 
+static bool can_replace(const struct service_session *one, struct subset subset)
+{
+    bool is_probe = one->state == SESSION_SETTLED && one->is_given_up && !one->is_stateful;
+    bool is_of_other_process = subset.pid && one->pid && one->pid != subset.pid;
+    return one->is_used && !is_of_other_process && !(subset.only_stateful && is_probe);
+}
+
 /* Compares the sessions that the service had at a moment, and has lost, with those that it has opened since. */
-static struct service_returns count_at(const struct counting *c, int64_t at_us)
+static struct service_returns count_at(const struct counting *c, int64_t at_us, struct subset subset)
 {
     const struct service_session *accepted = NULL, *blocked = NULL;
     size_t n_needed = 0, n_blocked = 0;
@@ -60,15 +73,16 @@ static struct service_returns count_at(const struct counting *c, int64_t at_us)
     for (const struct lost_session *lost = c->lost; lost < c->lost + c->n_lost; lost++) {
         const struct service_session *one = lost->session;
         bool is_older = one->opened_us < at_us;
-        if (is_older && lost->held_us < at_us) continue;
+        if ((is_older && lost->held_us < at_us) || (subset.pid && one->pid != subset.pid)) continue;
+
+        /* A blocked session can be a successor that a fault has cut before its first znode or watch. */
+        n_blocked += one->access == ACCESS_BLOCKED;
+        if (one->access == ACCESS_BLOCKED) blocked = one;
+        if (subset.only_stateful && !one->is_stateful) continue;
 
         n_needed += is_older && one->state == SESSION_CUT;
         has_orphan |= is_older && one->state == SESSION_ORPHANED;
-        n_blocked += one->access == ACCESS_BLOCKED;
-        if (one->access == ACCESS_BLOCKED)
-            blocked = one;
-        else if (is_more_likely(one, accepted))
-            accepted = one;
+        if (one->access != ACCESS_BLOCKED && is_more_likely(one, accepted)) accepted = one;
     }
     n_needed += has_orphan || n_needed == 0;
 
@@ -76,10 +90,16 @@ static struct service_returns count_at(const struct counting *c, int64_t at_us)
     for (const struct service_session *one = c->facts->sessions; one < c->facts->sessions + c->facts->n_sessions;
          one++) {
         bool is_new = one->opened_us >= at_us && one->opened_us <= c->exited_us;
-        if (is_new && one->is_used && !is_lost(one, c->exited_us) && ++n_new == n_needed)
+        if (is_new && can_replace(one, subset) && !is_lost(one, c->exited_us) && ++n_new == n_needed)
             return (struct service_returns){.back_us = one->opened_us};
     }
     return (struct service_returns){.missing = n_new + n_blocked >= n_needed ? blocked : accepted};
+}
+
+static void add_count(struct service_returns *all, struct service_returns one)
+{
+    if (one.back_us > all->back_us) all->back_us = one.back_us;
+    if (one.missing && (!all->missing || all->missing->access == ACCESS_BLOCKED)) all->missing = one.missing;
 }
 
 struct service_returns service_count_returns(const struct service_facts *facts, int64_t started_us, int64_t exited_us)
@@ -93,18 +113,23 @@ struct service_returns service_count_returns(const struct service_facts *facts, 
 
     struct service_returns all = {0};
     int64_t counted_us = INT64_MIN;
+    struct subset counted = {0};
     for (const struct lost_session *lost = c.lost; lost < c.lost + c.n_lost; lost++) {
         /* A lasting fault also cuts later sessions. If such a session is unused, it can be the late answer to an
          * abandoned attempt, so each other session replaces it. */
         const struct service_session *one = lost->session;
         int64_t at_us = one->opened_us - APART_US > lost->held_us ? one->opened_us - APART_US : lost->held_us;
         if (!one->is_used && one->opened_us >= lost->held_us) at_us = started_us;
-        if (at_us == counted_us) continue;
 
+        /* The sessions of a pool need only one count. */
+        const struct subset own = {one->state == SESSION_CUT ? one->pid : 0, one->is_stateful};
+        if (at_us == counted_us && own.pid == counted.pid && own.only_stateful == counted.only_stateful) continue;
+
+        if (at_us != counted_us) add_count(&all, count_at(&c, at_us, (struct subset){0}));
+        if (own.pid) add_count(&all, count_at(&c, at_us, (struct subset){.pid = own.pid}));
+        if (own.only_stateful) add_count(&all, count_at(&c, at_us, own));
         counted_us = at_us;
-        const struct service_returns returns = count_at(&c, at_us);
-        if (returns.back_us > all.back_us) all.back_us = returns.back_us;
-        if (returns.missing && (!all.missing || all.missing->access == ACCESS_BLOCKED)) all.missing = returns.missing;
+        counted = own;
     }
     free(c.lost);
     return all;

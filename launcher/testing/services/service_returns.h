@@ -5,6 +5,11 @@
  * replacement. A session that the service has closed is never lost. The sessions of all processes that have exited need
  * only one replacement together.
  *
+ * The same count must also succeed for two subsets, so that a health check hides no loss:
+ * 1. for the sessions of each process that still exists;
+ * 2. for the lost sessions that had an ephemeral znode or a watch. A new session that has been closed again replaces
+ *    them only if it had one too, or if its process has exited.
+ *
  * The time of a command precedes its effect. Each other time is that of a report, which can be late, and a server can
  * detect a loss long after the client. Each doubt about the order lowers the number of lost sessions, and raises that
  * of the new ones. */
@@ -21,8 +26,8 @@ struct service_returns {
     int64_t back_us;                       /* when the last necessary replacement was opened; 0 if none was needed */
 };
 
-/* Counts the sessions of one start of the service. exited_us: the end of that start, or INT64_MAX. The result borrows
- * from the facts. */
+/* Counts the sessions of one start of the service. exited_us: the end of that start, an earlier moment whose count is
+ * repeated, or INT64_MAX. The result borrows from the facts. */
 struct service_returns service_count_returns(const struct service_facts *facts, int64_t started_us, int64_t exited_us);
 
 /* Returns true if the session has had a connection during that start. */

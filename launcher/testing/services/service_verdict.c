@@ -107,6 +107,19 @@ static bool has_killed_session(const struct service_facts *f, int64_t killed_us)
     return false;
 }
 
+/* Returns true if a fault has cut a session of one start, even if that session has been resumed. */
+static bool has_cut_session(const struct service_facts *f, int64_t started_us, int64_t exited_us)
+{
+    for (const struct service_session *one = f->sessions; one < f->sessions + f->n_sessions; one++) {
+        if (!service_session_is_of_start(one, started_us, exited_us)) continue;
+
+        const struct test_fault *earlier = test_fault_before(f->faults, one->connected_us);
+        bool is_resumed_after_fault = earlier && earlier->at_us > later(one->opened_us, started_us);
+        if (is_resumed_after_fault || (one->cut_us >= started_us && one->cut_us <= exited_us)) return true;
+    }
+    return false;
+}
+
 bool service_restart_needs_sessions(const json_t *service, const json_t *exit, const struct restart_count *count)
 {
     return count->killed_us || (!service_event_is_crash(exit) && !FIELD(service, status_service, lazy));
@@ -115,14 +128,18 @@ bool service_restart_needs_sessions(const json_t *service, const json_t *exit, c
 int64_t service_plan_restart(const struct service_facts *facts, int64_t started_us, const json_t *exit,
                              struct restart_count *count)
 {
-    /* A service can refuse to start while the znode of its predecessor exists. Such a znode belongs to the fault. */
     if (!has_killed_session(facts, count->killed_us)) count->killed_us = 0;
 
     if (judge_exit(facts, &(struct start){.at_us = started_us}, exit).finding == FINDING_PASSED) return 0;
-    if (!count->killed_us && count->n >= SERVICE_RESTARTS_MOST) return 0;
+
+    /* A service can refuse to start while the znode of its predecessor exists. Such a znode belongs to the fault.
+     * Without a leader, it would never expire. */
+    bool is_excused =
+        count->killed_us && !facts->lacks_leader && !has_cut_session(facts, started_us, FIELD(exit, any_event, t));
+    if (!is_excused && count->n >= SERVICE_RESTARTS_MOST) return 0;
 
     int n_earlier = count->n + count->n_uncounted;
-    if (count->killed_us)
+    if (is_excused)
         count->n_uncounted++;
     else
         count->n++;
@@ -154,13 +171,26 @@ static struct service_verdict watch_exits(const struct service_facts *f, const s
     return (struct service_verdict){has_ended ? FINDING_PASSED : FINDING_WATCHING, .is_final = has_ended};
 }
 
+/* Returns the default time for a session. A client that doubles its pauses can be silent for as long as it has failed.
+ */
+static int64_t allowed_ms(const struct service_facts *f, const struct service_session *session)
+{
+    int64_t backoff_ms = 2 * f->outage_us / US_PER_MS;
+    if (backoff_ms > BACK_AFTER_OUTAGE_MOST_MS) backoff_ms = BACK_AFTER_OUTAGE_MOST_MS;
+    return later(later(BACK_WITHIN_MS, backoff_ms), session ? session->timeout_ms : 0);
+}
+
+static int64_t limit_us(const struct service_watch *watch, int64_t default_ms)
+{
+    return watch->until_us ? watch->until_us : watch->since_us + (default_ms * US_PER_MS);
+}
+
 /* Returns a verdict that becomes a failure when the time for a session has passed. */
 static struct service_verdict await(const struct service_facts *f, const struct service_watch *watch,
                                     enum service_finding finding, const struct service_session *session)
 {
-    struct service_verdict v = {finding, .session = session};
-    v.allowed_ms = later(BACK_WITHIN_MS, session ? session->timeout_ms : 0);
-    v.is_final = !watch->until_us && f->at_us >= watch->since_us + (v.allowed_ms * US_PER_MS);
+    struct service_verdict v = {finding, .session = session, .allowed_ms = allowed_ms(f, session)};
+    v.is_final = !watch->until_us && f->at_us >= limit_us(watch, v.allowed_ms);
     v.fault = test_fault_before(f->faults, session && session->cut_us ? session->cut_us : f->at_us);
     return v;
 }
@@ -171,6 +201,16 @@ static struct service_verdict watch_blocked(const struct service_facts *f, struc
     if (!watch->blocked_us) watch->blocked_us = f->at_us;
     bool has_ended = f->at_us >= watch->blocked_us + WATCH_US;
     return (struct service_verdict){has_ended ? FINDING_BLOCKED : FINDING_WATCHING, .is_final = has_ended};
+}
+
+/* missing: the lost session, or NULL if the process has had none. */
+static struct service_verdict await_session(const struct service_facts *f, struct service_watch *watch,
+                                            const struct service_session *missing)
+{
+    if ((missing ? missing->access : f->access) == ACCESS_BLOCKED) return watch_blocked(f, watch);
+
+    watch->blocked_us = 0;
+    return await(f, watch, missing ? FINDING_NOT_BACK : FINDING_NO_SESSION, missing);
 }
 
 /* Gives the service the time to react to the last fault, although no session shows when it does. */
@@ -212,13 +252,7 @@ static struct service_verdict judge_sessions(const struct service_facts *f, cons
     const struct service_session *first = first_session(f, start->at_us, INT64_MAX);
     const struct service_returns returns = service_count_returns(f, start->at_us, INT64_MAX);
 
-    if (returns.missing || (needs_first && !first)) {
-        enum client_access access = returns.missing ? returns.missing->access : f->access;
-        if (access == ACCESS_BLOCKED) return watch_blocked(f, watch);
-
-        watch->blocked_us = 0;
-        return await(f, watch, returns.missing ? FINDING_NOT_BACK : FINDING_NO_SESSION, returns.missing);
-    }
+    if (returns.missing || (needs_first && !first)) return await_session(f, watch, returns.missing);
 
     for (size_t i = 0; i < f->n_sessions; i++)
         if (f->sessions[i].state == SESSION_RETURNING) return await(f, watch, FINDING_NOT_BACK, &f->sessions[i]);
@@ -226,6 +260,7 @@ static struct service_verdict judge_sessions(const struct service_facts *f, cons
     /* Later faults do not prolong the wait, because `every` can inject them without end. */
     int64_t back_us = later(later(f->back_us, returns.back_us), needs_first ? first->connected_us : 0);
     watch->watch_until_us = back_us + WATCH_US;
+    watch->counted_us = returns.back_us ? f->at_us : 0;
     return watch_exits(f, watch);
 }
 
@@ -234,12 +269,22 @@ static struct service_verdict judge_state(const struct service_facts *f, const s
                                           struct service_watch *watch)
 {
     enum service_state state = service_state_of(f->service);
-    if (state != SERVICE_RUNNING) watch->watch_until_us = 0;
+    if (state != SERVICE_RUNNING) watch->watch_until_us = watch->counted_us = 0;
     if (state == SERVICE_STARTING || state == SERVICE_STOPPING) return await(f, watch, FINDING_CHANGING, NULL);
     if (state == SERVICE_PAUSED) return (struct service_verdict){FINDING_PAUSED, .is_final = true};
     if (state != SERVICE_RUNNING) return (struct service_verdict){FINDING_PASSED, .is_final = true};
 
-    if (watch->watch_until_us) return watch_exits(f, watch);
+    /* A probe can have been open at the first count. Only one watch begins after the limit, so that probes that overlap
+     * cannot prolong the wait without end. */
+    if (watch->watch_until_us) {
+        bool counts_again = watch->counted_us && f->at_us >= watch->watch_until_us;
+        const struct service_session *missing =
+            counts_again ? service_count_returns(f, start->at_us, watch->counted_us).missing : NULL;
+        if (!missing) return watch_exits(f, watch);
+
+        if (watch->counted_us >= limit_us(watch, allowed_ms(f, missing))) return await_session(f, watch, missing);
+        watch->watch_until_us = watch->counted_us = 0;
+    }
 
     bool has_time = f->at_us < watch->since_us + ((int64_t)BACK_WITHIN_MS * US_PER_MS);
     if (f->at_us < f->cut_by_us && has_time) return (struct service_verdict){.finding = FINDING_UNDETECTED};
@@ -260,9 +305,9 @@ static struct service_verdict judge_check(const struct service_facts *f, struct 
     if (f->access == ACCESS_BLOCKED || f->has_blocked_process) return watch_blocked(f, watch);
     watch->blocked_us = 0;
 
-    struct service_verdict v = {FINDING_CHECKING, .allowed_ms = BACK_WITHIN_MS};
+    struct service_verdict v = {FINDING_CHECKING, .allowed_ms = allowed_ms(f, NULL)};
     for (size_t i = 0; i < f->n_sessions; i++) v.allowed_ms = later(v.allowed_ms, f->sessions[i].timeout_ms);
-    v.check_until_us = watch->until_us ? watch->until_us : watch->since_us + (v.allowed_ms * US_PER_MS);
+    v.check_until_us = limit_us(watch, v.allowed_ms);
     if (f->check == HEALTH_PENDING) return v;
 
     /* A check can also fail before its limit, if its process cannot be started. */

@@ -5,7 +5,8 @@
  *    excuses only an exit that `spawn`, `start` or `restart` has reported.
  * 2. Each session that a fault has cut must be back (clients/away_clients.h), or new ones must make up for it
  *    (service_returns.h). A process for which no command has waited until it was ready must open a session.
- * 3. After such a return, the verdict watches for exits for WATCH_MS. It also waits for a cut that is about to happen.
+ * 3. After such a return, the verdict watches for exits for WATCH_MS, and then counts the same sessions again. It also
+ *    waits for a cut that is about to happen.
  * 4. A service that is paused, or that no server accepts, only gets rule 1 and a warning.
  * 5. With --lazy, or if the processes of sessions are unknown, only statuses and signals count.
  * 6. Then the check must succeed, if the service runs or has exited by itself, and a server accepts it.
@@ -18,7 +19,7 @@
 #include "launcher/protocol/services.h"
 #include "launcher/testing/clients/client_access.h"
 
-enum { WATCH_MS = 1000, BACK_WITHIN_MS = 30000 };
+enum { WATCH_MS = 1000, BACK_WITHIN_MS = 30000, BACK_AFTER_OUTAGE_MOST_MS = 120000 };
 
 struct test_fault {
     int64_t at_us;
@@ -37,6 +38,7 @@ const struct test_fault *test_fault_before(const struct test_faults *faults, int
 
 struct service_session {
     int64_t id, timeout_ms;
+    int64_t pid;                     /* 0: unknown */
     int64_t opened_us, connected_us; /* the latter is the start of its last connection */
     enum {
         SESSION_SETTLED,   /* it is connected or closed, or no fault has ended its connection */
@@ -48,6 +50,8 @@ struct service_session {
     int64_t lost_us;     /* for them: the earliest time at which the client can have lost the connection */
     bool is_alive;       /* it has neither expired nor been closed */
     bool is_used;        /* it has reached its client, which has sent a request or has kept it */
+    bool is_stateful;    /* see USAGE_STATEFUL */
+    bool is_given_up;    /* it has no connection any more, although its process exists */
     bool seems_replaced; /* by a later session of its process; this only selects the session for a message */
     enum client_access access;
 };
@@ -60,6 +64,8 @@ struct service_facts {
     enum client_access access; /* for a new session */
     bool has_blocked_process;  /* a fault for one client blocks a process; it is known only with a check */
     bool lacks_evidence;       /* the sessions should be known, but are not */
+    bool lacks_leader;
+    int64_t outage_us; /* the length of the last outage, if the service has met it; else 0 */
 
     /* The caller that waits sets these two. */
     bool awaits_for;         /* a fault whose --for was active at the start of the wait has not ended */
@@ -86,6 +92,7 @@ struct service_watch {
     bool only_exits;        /* only rule 1 applies, so the first verdict is final */
     int64_t blocked_us;     /* since when no server has accepted the service; 0 if one does */
     int64_t watch_until_us; /* 0 until all sessions have been back */
+    int64_t counted_us;     /* when a count has found the replacements that began the watch; else 0 */
 };
 
 enum service_finding {
@@ -132,14 +139,17 @@ bool service_verdict_fails(const struct service_verdict *verdict);
 /* What --restart remembers. The caller sets killed_us, and may reset both numbers. */
 struct restart_count {
     int n, n_uncounted;
-    int64_t killed_us; /* the last exit that a command has caused, or 0. An exit counts only if this is 0 afterwards */
+    int64_t killed_us; /* the last exit that a command has caused, or 0 */
 };
 
 /* Returns true if service_plan_restart() needs more facts than the service and an empty list of faults. */
 bool service_restart_needs_sessions(const json_t *service, const json_t *exit, const struct restart_count *count);
 
 /* Decides whether --restart follows an exit that no command has caused, and updates *count. Returns the pause before
- * the start in ms, or 0 if there is no restart. Of the service, it needs only the field `lazy`. */
+ * the start in ms, or 0 if there is no restart. Of the service, it needs only the field `lazy`.
+ *
+ * An exit does not count while a session of a killed process is alive, unless a fault had cut a session of this start,
+ * or there is no leader. */
 int64_t service_plan_restart(const struct service_facts *facts, int64_t started_us, const json_t *exit,
                              struct restart_count *count);
 

@@ -37,11 +37,14 @@ struct true_session {
     int64_t opened_ms, connected_ms;
     int64_t reported_lost_ms; /* by the clock of the reporting process; 0 unless it is lost for good */
     int64_t hidden_ms;        /* since when a fault has hidden the loss from its server; 0 if none has */
-    bool is_orphaned, is_used;
+    int64_t pid;
+    bool is_orphaned, is_used, is_stateful, is_closed;
 };
 
 struct client {
     enum habit habit;
+    int64_t pid;
+    bool is_stateful;             /* each of its used sessions has an ephemeral znode or a watch */
     struct true_session *session; /* NULL if it has no open session */
 };
 
@@ -54,6 +57,7 @@ static struct {
     size_t n_sessions;
     struct client clients[CLIENTS_MOST];
     size_t n_clients;
+    int64_t last_pid;
     int64_t calm_ms; /* when each client has reacted to the last fault */
 } h;
 
@@ -70,13 +74,20 @@ static int64_t some_time(int64_t most_ms)
     return 1 + below(below(2) ? 10 : most_ms);
 }
 
-static struct true_session *open_session(int64_t at_ms)
+static struct true_session *open_session(const struct client *c, int64_t at_ms)
 {
     ck_assert_uint_lt(h.n_sessions, SESSIONS_MOST);
     struct true_session *one = &h.sessions[h.n_sessions++];
-    *one = (struct true_session){(int)below(SERVERS), at_ms, at_ms, .is_used = true};
+    *one = (struct true_session){(int)below(SERVERS), at_ms, at_ms, .pid = c->pid, .is_used = true};
+    one->is_stateful = c->is_stateful;
     if (at_ms > h.calm_ms) h.calm_ms = at_ms;
     return one;
+}
+
+static void close_session(struct client *c)
+{
+    c->session->is_closed = true;
+    c->session = NULL;
 }
 
 /* Ends the connection of a client. hidden_ms: how much later its server detects that. */
@@ -87,21 +98,23 @@ static void cut(struct client *c, int64_t at_ms, int64_t hidden_ms, bool expires
     if (!expires && (c->habit == HABIT_RESUMES || c->habit == HABIT_CLOSES)) {
         old->connected_ms = back_ms;
         if (back_ms > h.calm_ms) h.calm_ms = back_ms;
-        if (c->habit == HABIT_CLOSES) c->session = NULL;
+        if (c->habit == HABIT_CLOSES) close_session(c);
         return;
     }
 
     /* The supervisor reports the exit of a server, and the leader reports an expiry. */
     old->reported_lost_ms = at_ms + hidden_ms + h.delays_ms[below(SERVERS + 1)];
     old->hidden_ms = hidden_ms ? at_ms : 0;
-    old->is_orphaned = c->habit == HABIT_WORKER;
-    c->session = open_session(back_ms);
-    if (c->habit == HABIT_ON_DEMAND && below(2)) c->session = NULL;
+    for (struct true_session *one = h.sessions; one < h.sessions + h.n_sessions; one++)
+        one->is_orphaned |= c->habit == HABIT_WORKER && one->pid == c->pid;
+    if (c->habit == HABIT_WORKER) c->pid = ++h.last_pid;
+    c->session = open_session(c, back_ms);
+    if (c->habit == HABIT_ON_DEMAND && below(2)) close_session(c);
 
     /* A server can answer an attempt that the client has already abandoned. */
     if (below(8) == 0) {
-        struct true_session *late = open_session(back_ms + some_time(500));
-        late->is_used = false;
+        struct true_session *late = open_session(c, back_ms + some_time(500));
+        late->is_used = late->is_stateful = false;
         late->reported_lost_ms = late->opened_ms + h.delays_ms[late->server];
     }
 }
@@ -147,8 +160,13 @@ static void make_history(uint64_t seed, bool is_plain)
 
     int habits = is_plain ? HABIT_RENEWS + 1 : HABITS;
     h.n_clients = 1 + (size_t)below(CLIENTS_MOST);
-    for (size_t i = 0; i < h.n_clients; i++)
-        h.clients[i] = (struct client){(enum habit)below(habits), open_session(STARTED_MS + below(200))};
+    h.last_pid = 2;
+    for (struct client *c = h.clients; c < h.clients + h.n_clients; c++) {
+        c->habit = (enum habit)below(habits);
+        c->pid = c->habit == HABIT_WORKER ? ++h.last_pid : 1 + below(2);
+        c->is_stateful = below(2);
+        c->session = open_session(c, STARTED_MS + below(200));
+    }
     h.calm_ms = READY_MS;
     for (int64_t n = 1 + below(FAULTS_MOST); n > 0; n--) inject_fault();
 }
@@ -169,7 +187,10 @@ static void list_sessions(struct service_session *all, const struct test_faults 
         all[i] = (struct service_session){.timeout_ms = TIMEOUT_MS,
                                           .opened_us = (real->opened_ms + h.delays_ms[real->server]) * US_PER_MS,
                                           .connected_us = (real->connected_ms + h.delays_ms[real->server]) * US_PER_MS,
-                                          .is_used = real->is_used};
+                                          .pid = real->pid,
+                                          .is_used = real->is_used,
+                                          .is_stateful = real->is_stateful,
+                                          .is_given_up = real->is_closed};
         int64_t lost_ms = real->reported_lost_ms < at_ms ? real->reported_lost_ms : at_ms;
         const struct test_fault *fault = test_fault_before(faults, lost_ms * US_PER_MS);
         if (!fault) continue;
@@ -231,6 +252,27 @@ TEST(a_client_that_gives_up_at_the_last_fault_is_red)
         h.clients[0].session->reported_lost_ms = at_ms + TIMES_APART_MS;
         h.clients[0].session->is_orphaned = below(2);
         for (size_t i = 1; i < h.n_clients; i++) cut(&h.clients[i], at_ms + TIMES_APART_MS, 0, true);
+        if (wait_from(h.calm_ms + ((int64_t)2 * TIMES_APART_MS)) != FINDING_NOT_BACK)
+            ck_abort_msg("seed %d", (int)seed);
+    }
+}
+
+TEST(probes_do_not_hide_a_client_that_gives_up)
+{
+    for (uint64_t seed = 1; seed <= SEEDS / 10; seed++) {
+        make_history(seed, true);
+        int64_t at_ms = h.calm_ms + TIMEOUT_MS;
+        add_fault(at_ms);
+        struct true_session *lost = h.clients[0].session;
+        lost->reported_lost_ms = at_ms + TIMES_APART_MS;
+
+        /* A probe of another process may stay connected. */
+        struct client probe = {.pid = below(2) ? lost->pid : ++h.last_pid};
+        lost->is_stateful |= probe.pid == lost->pid;
+        for (int i = 1; i <= 10; i++) {
+            probe.session = open_session(&probe, at_ms + ((int64_t)i * WATCH_MS));
+            if (probe.pid == lost->pid || below(2)) close_session(&probe);
+        }
         if (wait_from(h.calm_ms + ((int64_t)2 * TIMES_APART_MS)) != FINDING_NOT_BACK)
             ck_abort_msg("seed %d", (int)seed);
     }

@@ -153,6 +153,25 @@ TEST(restarts_do_not_count_while_a_killed_session_is_alive)
         ck_assert_int_eq(service_plan_restart(&facts, us(1100), exit, &count), pauses_ms[i]);
 }
 
+TEST(despite_a_killed_session_an_exit_counts_after_a_cut_or_without_a_leader)
+{
+    enum { UNTOUCHED, LOST, RESUMED, NO_LEADER, CUT_AFTER_EXIT, KINDS };
+    for (int kind = 0; kind < KINDS; kind++) {
+        teardown();
+        setup();
+        sessions->is_alive = true;
+        struct service_session *own = add_session(600);
+        if (kind == LOST || kind == CUT_AFTER_EXIT) cut(own, true);
+        if (kind == RESUMED) own->connected_us = us(1100);
+        facts.lacks_leader = kind == NO_LEADER;
+
+        struct restart_count count = {SERVICE_RESTARTS_MOST, .killed_us = us(400)};
+        const json_t *exit = add_exit(kind == CUT_AFTER_EXIT ? FAULT_MS - 1 : 1500, 1);
+        bool restarts = service_plan_restart(&facts, us(500), exit, &count) > 0;
+        ck_assert_msg(restarts == (kind == UNTOUCHED || kind == CUT_AFTER_EXIT), "kind %d", kind);
+    }
+}
+
 CASE("checks", setup, teardown)
 
 TEST(the_check_follows_the_watch_and_has_the_limit_of_a_session)
@@ -178,6 +197,20 @@ TEST(a_session_gets_30_seconds_or_its_timeout)
     assert_verdict(WAIT_MS + 30000, FINDING_NOT_BACK, true);
     sessions->timeout_ms = 40000;
     assert_verdict(WAIT_MS + 39999, FINDING_NOT_BACK, false);
+}
+
+TEST(a_session_gets_twice_the_last_outage_up_to_2_minutes)
+{
+    const int64_t outage_and_time_ms[][2] = {{10000, 30000}, {40000, 80000}, {600000, 120000}};
+    cut(sessions, false);
+    for (size_t i = 0; i < sizeof outage_and_time_ms / sizeof *outage_and_time_ms; i++) {
+        facts.outage_us = us(outage_and_time_ms[i][0]);
+        assert_verdict(WAIT_MS + outage_and_time_ms[i][1] - 1, FINDING_NOT_BACK, false);
+        assert_verdict(WAIT_MS + outage_and_time_ms[i][1], FINDING_NOT_BACK, true);
+    }
+
+    watch.until_us = us(3000);
+    ck_assert(judge_at(3000).has_timed_out);
 }
 
 TEST(the_watch_lasts_a_second_and_no_later_fault_prolongs_it)
@@ -292,6 +325,83 @@ TEST(without_processes_it_watches_until_no_session_is_disconnected)
     facts.has_disconnected = false;
     assert_verdict(4100, FINDING_WATCHING, false);
     assert_verdict(5100, FINDING_PASSED, true);
+}
+
+CASE("probes", setup, teardown)
+
+TEST(each_combination_of_a_lost_session_and_a_new_one)
+{
+    enum { ORPHANED = 1, HAD_STATE = 2, OTHER_PROCESS = 4, GIVEN_UP = 8, HAS_STATE = 16, ALL = 32 };
+    for (int c = 0; c < ALL; c++) {
+        teardown();
+        setup();
+        cut(sessions, c & ORPHANED);
+        sessions->pid = 7;
+        sessions->is_stateful = c & HAD_STATE;
+
+        struct service_session *later = add_session(1500);
+        later->pid = c & OTHER_PROCESS ? 8 : 7;
+        later->is_given_up = c & GIVEN_UP;
+        later->is_stateful = c & HAS_STATE;
+
+        bool is_foreign = (c & OTHER_PROCESS) && !(c & ORPHANED);
+        bool is_probe = (c & HAD_STATE) && (c & GIVEN_UP) && !(c & HAS_STATE);
+        ck_assert_msg((judge_at(5000).finding == FINDING_NOT_BACK) == (is_foreign || is_probe), "combination %d", c);
+    }
+}
+
+TEST(a_session_of_an_unknown_process_counts_for_each_process)
+{
+    cut(sessions, false);
+    sessions->pid = 7;
+    add_session(1500);
+    assert_verdict(5000, FINDING_PASSED, true);
+}
+
+TEST(a_probe_that_is_open_at_the_first_count_fails_the_second)
+{
+    cut(sessions, false);
+    sessions->is_stateful = true;
+    struct service_session *probe = add_session(1900);
+    assert_verdict(WAIT_MS, FINDING_WATCHING, false);
+    probe->is_given_up = true;
+    assert_verdict(2900, FINDING_NOT_BACK, false);
+
+    add_session(3000);
+    assert_verdict(3999, FINDING_WATCHING, false);
+    assert_verdict(4000, FINDING_PASSED, true);
+}
+
+TEST(probes_that_overlap_get_one_watch_after_the_limit)
+{
+    cut(sessions, false);
+    sessions->is_stateful = true;
+    watch.until_us = us(3500);
+    struct service_session *probe = add_session(WAIT_MS);
+    for (int64_t at_ms = WAIT_MS; at_ms < 5000; at_ms += WATCH_MS) {
+        assert_verdict(at_ms, FINDING_WATCHING, false);
+        probe->is_given_up = true;
+        probe = add_session(at_ms + WATCH_MS);
+    }
+    ck_assert(judge_at(5000).has_timed_out);
+}
+
+TEST(a_fault_during_the_watch_does_not_fail_the_second_count)
+{
+    static struct test_fault both[2];
+    static const struct test_faults two = {both, 2};
+    both[0] = fault;
+    both[1] = (struct test_fault){.at_us = us(2500)};
+    cut(sessions, false);
+    sessions->is_stateful = true;
+    struct service_session *later = add_session(1900);
+    assert_verdict(WAIT_MS, FINDING_WATCHING, false);
+
+    facts.faults = &two;
+    later->state = SESSION_CUT;
+    later->cut_us = later->lost_us = both[1].at_us;
+    later->is_given_up = true;
+    assert_verdict(2900, FINDING_PASSED, true);
 }
 
 UNIT("service_verdict")
