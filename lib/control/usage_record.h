@@ -55,6 +55,9 @@ enum usage_kind {
     /* In USAGE_COUNTS. number: when a client has sent its first request after a reconnect, by the clock of events. */
     USAGE_ACTIVE,
 
+    /* In USAGE_COUNTS. The session has had an ephemeral znode or a watch outside /zookeeper. */
+    USAGE_STATEFUL,
+
     USAGE_KINDS
 };
 

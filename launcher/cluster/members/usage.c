@@ -197,7 +197,7 @@ static void read_counts(struct request_counts *c, const char *dir, const struct 
     struct usage_list *const lists[USAGE_KINDS] = {
         [USAGE_REQUESTS] = &c->requests, [USAGE_PROCESS] = &c->processes, [USAGE_ANCESTOR] = &c->ancestors,
         [USAGE_ACTIVE] = &c->active,     [USAGE_OWN_SESSION] = &c->own,   [USAGE_RELEASED] = &c->released,
-        [USAGE_WITHHELD] = &c->withheld};
+        [USAGE_WITHHELD] = &c->withheld, [USAGE_STATEFUL] = &c->stateful};
 
     /* The folder is listed, because the requests to a server that was removed still count. */
     char *folder = xasprintf("%s/" USAGE_FOLDER, dir);
@@ -219,6 +219,7 @@ static void read_counts(struct request_counts *c, const char *dir, const struct 
     usage_list_merge(&c->own);
     usage_list_merge(&c->withheld);
     usage_list_merge(&c->released);
+    usage_list_merge(&c->stateful);
     for (size_t i = 0; i < c->requests.n; i++)
         if (usage_list_of(&c->own, c->requests.items[i].session).n > 0) c->requests.items[i].number = 0;
     usage_list_merge(&c->requests);
@@ -243,6 +244,7 @@ void request_counts_free(struct request_counts *c)
     usage_list_free(&c->own);
     usage_list_free(&c->withheld);
     usage_list_free(&c->released);
+    usage_list_free(&c->stateful);
     usage_list_free(&c->uncounted);
 }
 

@@ -54,6 +54,7 @@ struct request_counts {
     struct usage_list own;       /* merged; the sessions of the launcher */
     struct usage_list withheld;  /* merged; the sessions that have not been sent to their clients */
     struct usage_list released;  /* merged; see USAGE_RELEASED */
+    struct usage_list stateful;  /* merged; see USAGE_STATEFUL */
     struct usage_list uncounted; /* an item for each server that may have received further requests */
 };
 

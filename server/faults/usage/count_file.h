@@ -22,8 +22,8 @@ struct count_file {
 /* Counts a request. op: see request_op(). Returns its record, which is valid until the file is closed, or NULL if
  * counting has failed. */
 struct usage_record *count_file_add_request(struct count_file *f, int64_t session, int32_t op, struct slice frame);
-/* Counts the answer to a request in its record. */
-void count_file_add_result(struct usage_record *request, int32_t error);
+/* Counts the answer to a request in its record. Returns true if it is a success. */
+bool count_file_add_result(struct usage_record *request, int32_t error);
 /* Appends a record of another kind. */
 void count_file_append(struct count_file *f, struct usage_record record, struct slice text);
 /* Creates the file USAGE_UNCOUNTED if counting has failed. Returns false with errno if it cannot be created. */

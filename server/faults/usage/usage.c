@@ -22,6 +22,7 @@
 struct unanswered {
     int32_t xid, opcode;
     struct usage_record *record;
+    bool makes_stateful; /* if it succeeds */
 };
 
 /* A client connection. */
@@ -35,6 +36,7 @@ struct usage_link {
     bool is_first; /* it has created its session */
     bool is_restoring; /* see USAGE_RESTORING */
     bool is_silent;    /* see USAGE_SILENT */
+    bool is_stateful;  /* see USAGE_STATEFUL */
     int32_t wanted_ms; /* the session timeout that the client has requested */
     int64_t active_us; /* while it is restoring: the time of its last frame */
     int64_t session;
@@ -141,6 +143,28 @@ static int32_t op_of(struct usage *u, struct slice frame)
     return u->ops[opcode];
 }
 
+/* Returns true if a request creates an ephemeral znode or sets a watch. Curator watches /zookeeper/config in each
+ * session, so that subtree shows nothing about a service. */
+static bool makes_stateful(int32_t op, struct slice frame)
+{
+    /* Decoding each request would double the cost. The flag for a watch and the mode of a create are its last byte. */
+    if (frame.p[frame.len - 1] == 0 && op != OP_ADD_WATCH) return false;
+
+    struct request_part part;
+    for (struct request_parts parts = request_parts(frame); request_part_next(&parts, &part);)
+        if ((part.is_ephemeral || part.watches) && !path_is_within(part.path, SLICE_OF("/zookeeper"))) return true;
+    return false;
+}
+
+static void count_result(struct usage *u, struct usage_link *link, const struct unanswered *request, int32_t error)
+{
+    bool has_succeeded = count_file_add_result(request->record, error);
+    if (!has_succeeded || !request->makes_stateful || link->is_stateful) return;
+
+    link->is_stateful = true;
+    count_file_append(&u->counts, (struct usage_record){USAGE_STATEFUL, .session = link->session}, SLICE_OF(""));
+}
+
 static void take_answer(void *messages, int64_t client, int32_t xid, int32_t opcode, int32_t error)
 {
     struct usage *u = ((struct messages *)messages)->usage;
@@ -156,7 +180,7 @@ static void take_answer(void *messages, int64_t client, int32_t xid, int32_t opc
     struct unanswered first;
     memcpy(&first, bytes_slice(unanswered).p, sizeof first);
     if (first.xid != xid || first.opcode != opcode) return;
-    count_file_add_result(first.record, error);
+    count_result(u, link_at(u, client), &first, error);
     bytes_consume(unanswered, sizeof first);
 }
 
@@ -169,11 +193,12 @@ static void count_request(struct usage *u, struct usage_link *link, int32_t op, 
                           struct early_answer early)
 {
     const struct unanswered request = {(int32_t)be32_get(frame.p), (int32_t)be32_get(frame.p + 4),
-                                       count_file_add_request(&u->counts, link->session, op, frame)};
+                                       count_file_add_request(&u->counts, link->session, op, frame),
+                                       !link->is_stateful && makes_stateful(op, frame)};
     if (!request.record) return;
 
     if (early.exists)
-        count_file_add_result(request.record, early.error);
+        count_result(u, link, &request, early.error);
     else
         bytes_put(&link->unanswered, &request, sizeof request);
 }
