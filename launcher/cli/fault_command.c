@@ -207,7 +207,7 @@ static void warn_of_miss(const struct event_line *event)
 {
     struct bytes sentence = {0};
     trace_sentence(&sentence, event, false, DETAIL_ALL);
-    screen_print(stderr, "pseudo-cluster: warning: %s\n", bytes_text(&sentence));
+    talk_warning(NULL, "%s", bytes_text(&sentence));
     bytes_free(&sentence);
 }
 

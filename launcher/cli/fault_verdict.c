@@ -3,17 +3,17 @@
 
 #include <stdlib.h>
 
-#include "client/shell/terminal.h"
 #include "launcher/cli/recorded.h"
 #include "launcher/history/incidents/missed_faults.h"
 #include "launcher/protocol/fields.h"
 #include "launcher/system/exits.h"
+#include "launcher/terminal/talk.h"
 
 /* Prints the warnings, and appends the errors. */
 static void judge(struct bytes *errors, const struct events_log *log, const json_t *end, bool allows_missed)
 {
     char *gap = events_gap(log);
-    if (gap) terminal_line(stderr, "pseudo-cluster: warning: cannot check whether all faults were triggered: %s", gap);
+    if (gap) talk_warning(NULL, "cannot check whether all faults were triggered: %s", gap);
     free(gap);
 
     /* Earlier runs belong to no test of this supervisor, and may have had another clock. */
@@ -30,7 +30,7 @@ static void judge(struct bytes *errors, const struct events_log *log, const json
         if (f->fails && !allows_missed)
             bytes_printf(errors, "%s%s: %s", errors->len ? "; " : "", f->name, f->reason);
         else
-            terminal_line(stderr, "pseudo-cluster: warning: %s: %s", f->name, f->reason);
+            talk_warning(NULL, "%s: %s", f->name, f->reason);
     }
     missed_faults_free(&faults);
 
@@ -39,7 +39,7 @@ static void judge(struct bytes *errors, const struct events_log *log, const json
         bool is_of_test = event->at_us > FIELD(end, result_line, judged_us) ||
                           fault_periods_contain(FIELD(end, result_line, deferred), event->at_us);
         if (event->kind == TRACE_WRITES_LOST && is_of_test)
-            terminal_line(stderr, "pseudo-cluster: warning: %s", FIELD(event, TRACE_WRITES_LOST, text));
+            talk_warning(NULL, "%s", FIELD(event, TRACE_WRITES_LOST, text));
     }
 }
 

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/shell/terminal.h"
 #include "launcher/cluster/engine.h"
+#include "launcher/terminal/talk.h"
 
 size_t engine_count_apaches(const struct cluster_status *status)
 {
@@ -33,7 +33,6 @@ void engine_warn_of_variable(const char *command)
     const char *engine = getenv("PSEUDO_CLUSTER_ENGINE");
     if (!engine || !*engine || strcmp(engine, engine_name(ENGINE_ZKSERVER)) == 0) return;
 
-    terminal_line(stderr,
-                  "pseudo-cluster: warning: `%s` ignores PSEUDO_CLUSTER_ENGINE and uses zkserver; add --engine %s",
+    talk_warning(NULL, "`%s` ignores PSEUDO_CLUSTER_ENGINE and uses zkserver; add --engine %s",
                   command, engine);
 }

@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
-#include "client/shell/terminal.h"
 #include "client/zk.h"
 #include "launcher/cli/access.h"
 #include "launcher/cli/command.h"
@@ -138,7 +137,7 @@ static void warn_without_quorum(const struct cluster_status *status, const char 
 
     bytes_printf(&text, "; for the cause");
     char *line = advice_after(bytes_text(&text), advice_new(call, "why"));
-    terminal_line(stderr, "pseudo-cluster cli: warning: %s", line);
+    talk_warning("cli", "%s", line);
     free(line);
 }
 

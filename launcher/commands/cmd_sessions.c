@@ -6,7 +6,6 @@
 
 #include "base/text/utf8.h"
 #include "base/xalloc.h"
-#include "client/shell/terminal.h"
 #include "control/request_trace.h"
 #include "launcher/cli/command.h"
 #include "launcher/cli/table.h"
@@ -355,10 +354,9 @@ static void await_complete(struct answers *a, struct cluster_handle *ensemble)
 static void print_answers(const struct globals *g, const struct answers *a)
 {
     struct bytes b = {0};
-    if (a->omission) terminal_line(stderr, "pseudo-cluster sessions: warning: %s", a->omission);
+    if (a->omission) talk_warning("sessions", "%s", a->omission);
     if (!a->omission && a->n_disconnected > 0)
-        terminal_line(stderr,
-                      "pseudo-cluster sessions: warning: the list omits %zu live %s without a connection; "
+        talk_warning("sessions", "the list omits %zu live %s without a connection; "
                       "--disconnected lists such sessions",
                       a->n_disconnected, a->n_disconnected == 1 ? "session" : "sessions");
 

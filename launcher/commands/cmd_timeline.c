@@ -6,7 +6,6 @@
 #include <time.h>
 
 #include "base/xalloc.h"
-#include "client/shell/terminal.h"
 #include "launcher/cli/command.h"
 #include "launcher/cli/recorded.h"
 #include "launcher/history/cards/card.h"
@@ -277,7 +276,7 @@ static int run_timeline(const struct command *self, struct globals *g, int argc,
     if (exit) return exit;
 
     char *gap = events_gap(&log);
-    if (gap) terminal_line(stderr, "pseudo-cluster timeline: warning: %s", gap);
+    if (gap) talk_warning("timeline", "%s", gap);
     free(gap);
 
     if (!given.html && !g->json) add_connections(&log, &ensemble);

@@ -163,7 +163,7 @@ static int wait_for_clients(const struct command *self, struct globals *g, int n
     interrupt_release();
 
     if (exit == EXIT_DONE && why) {
-        terminal_line(stderr, "pseudo-cluster: warning: %s", why);
+        talk_warning(NULL, "%s", why);
         free(why);
         why = NULL;
     }

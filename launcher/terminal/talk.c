@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/text/utf8.h"
 #include "base/xalloc.h"
 #include "client/shell/terminal.h"
 #include "launcher/protocol/fields.h"
@@ -19,6 +20,36 @@ int talk_fail(int code, char *why)
     return code;
 }
 
+bool talk_mark_warning(const char *text)
+{
+    const char *form = getenv(WARNINGS_VARIABLE);
+    if (!form || strcmp(form, "json") != 0) return false;
+
+    /* The escaped text is valid UTF-8. One write keeps the line whole if other processes share the stream. */
+    struct bytes safe = {0};
+    terminal_put(&safe, text, strlen(text));
+    json_t *fields = json_pack("{s:s}", "warning", bytes_text(&safe));
+    char *line = json_dumps(fields, JSON_COMPACT | JSON_ENSURE_ASCII);
+    fprintf(stderr, "%s\n", line);
+
+    free(line);
+    json_decref(fields);
+    bytes_free(&safe);
+    return true;
+}
+
+void talk_warning(const char *command, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    char *text = xvasprintf(format, args);
+    va_end(args);
+
+    if (!talk_mark_warning(text))
+        terminal_line(stderr, "pseudo-cluster%s%s: warning: %s", command ? " " : "", command ? command : "", text);
+    free(text);
+}
+
 void talk_milliseconds(const char *time, const char *option)
 {
     bool has_unit = time[strspn(time, "0123456789.")] != '\0';
@@ -30,8 +61,18 @@ void talk_milliseconds(const char *time, const char *option)
 
 void talk_notice(json_t *end)
 {
-    for (struct slice rest = slice_str(FIELD(end, result_line, notice)), line; text_line(&rest, &line);)
-        terminal_line(stderr, "pseudo-cluster %s: %.*s", FIELD(end, result_line, end), SLICE_ARG(line));
+    static const char label[] = "warning: ";
+    const char *command = FIELD(end, result_line, end);
+    for (struct slice rest = slice_str(FIELD(end, result_line, notice)), line; text_line(&rest, &line);) {
+        char *text = xasprintf("%.*s", SLICE_ARG(line));
+        bool has_label = strncmp(text, label, strlen(label)) == 0;
+
+        /* Each notice about the first start can invalidate a test. */
+        bool is_warning = has_label || strcmp(command, "up") == 0;
+        if (!is_warning || !talk_mark_warning(has_label ? text + strlen(label) : text))
+            terminal_line(stderr, "pseudo-cluster %s: %s", command, text);
+        free(text);
+    }
     json_object_del(end, FIELD_KEY(result_line, notice));
 }
 

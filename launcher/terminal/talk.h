@@ -13,6 +13,15 @@ int talk_fail(int code, char *why);
 /* Does the same for a failure, whose text and advice it frees. */
 int talk_failure(struct failure *f);
 
+/* Prints a warning to standard error, "pseudo-cluster COMMAND: warning: ...". command may be NULL. */
+void talk_warning(const char *command, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+/* A program that runs the launcher, such as a fixture, sets this variable to "json". It then gets each warning as a
+ * line {"warning":TEXT} on standard error, and needs to recognise no sentence. */
+#define WARNINGS_VARIABLE "PSEUDO_CLUSTER_WARNINGS"
+/* Prints that line and returns true if the variable is set. Otherwise the caller prints the warning in its own form. */
+bool talk_mark_warning(const char *text);
+
 /* Prints a note to standard error if a time is a number without a unit, other than 0. Call it where such a number means
  * milliseconds, because it means seconds in most options. Scripts read that stream, so only a terminal gets the note,
  * except for the option `outage`, in which users expect seconds. option is NULL for an operand. */

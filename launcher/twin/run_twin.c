@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/xalloc.h"
 #include "client/shell/terminal.h"
@@ -13,10 +14,13 @@
 static void print_rows(const struct twin *t, const struct twin_source *source, enum twin_rows which)
 {
     struct bytes b = {0};
-    bytes_printf(&b, "pseudo-cluster: ");
     twin_put_summary(&b, t, source);
     twin_put_rows(&b, t, which);
-    terminal_text(stderr, b.data, b.len);
+    if (!talk_mark_warning(bytes_text(&b))) {
+        char *text = xasprintf("pseudo-cluster: %s", bytes_text(&b));
+        terminal_text(stderr, text, strlen(text));
+        free(text);
+    }
     bytes_free(&b);
 }
 

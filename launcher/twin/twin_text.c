@@ -4,10 +4,10 @@
 
 #include "base/text/utf8.h"
 #include "base/xalloc.h"
-#include "client/shell/terminal.h"
 #include "launcher/cli/table.h"
 #include "launcher/protocol/event_line.h"
 #include "launcher/protocol/fields.h"
+#include "launcher/terminal/talk.h"
 #include "launcher/terminal/wrap.h"
 #include "launcher/twin/twin.h"
 #include "os/files/text.h"
@@ -97,7 +97,7 @@ void twin_put_rows(struct bytes *b, const struct twin *t, enum twin_rows which)
 void twin_print_warnings(const struct twin *t, const char *command)
 {
     for (struct slice rest = bytes_slice(&t->warnings), line; text_line(&rest, &line);)
-        terminal_line(stderr, "pseudo-cluster %s: warning: %.*s", command, SLICE_ARG(line));
+        talk_warning(command, "%.*s", SLICE_ARG(line));
 }
 
 /* The field `like` in the output of `up --json`. */

@@ -767,7 +767,7 @@ void assertion_warn(const struct assertion *a)
 {
     const char *const warnings[] = {a->warning, a->uncovered, a->crashes};
     for (size_t i = 0; a->holds && i < sizeof warnings / sizeof *warnings; i++)
-        if (warnings[i]) terminal_line(stderr, "pseudo-cluster: warning: %s holds, but %s", a->text, warnings[i]);
+        if (warnings[i]) talk_warning(NULL, "%s holds, but %s", a->text, warnings[i]);
 }
 
 /* The output of `assert --json`. */

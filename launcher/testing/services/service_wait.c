@@ -6,11 +6,11 @@
 
 #include "base/text/typed.h"
 #include "base/xalloc.h"
-#include "client/shell/terminal.h"
 #include "launcher/protocol/services.h"
 #include "launcher/protocol/status_fields.h"
 #include "launcher/system/exits.h"
 #include "launcher/terminal/progress.h"
+#include "launcher/terminal/talk.h"
 #include "launcher/testing/services/service_block.h"
 #include "launcher/testing/services/service_check.h"
 #include "launcher/testing/services/service_evidence.h"
@@ -291,7 +291,7 @@ void service_results_report(const struct service_results *results, json_t *end)
         if (result->exit != EXIT_DONE)
             result_add_failure(end, result->exit, result->text);
         else if (result->text)
-            terminal_line(stderr, "pseudo-cluster: warning: %s", result->text);
+            talk_warning(NULL, "%s", result->text);
     }
     if (!results->note) return;
 

@@ -153,14 +153,18 @@ int run_outcome_exit(const struct run_outcome *o)
     return others_failed && !command_decides ? EXIT_FAILED : o->test->exit;
 }
 
-void run_outcome_put_problems(struct bytes *b, const struct run_outcome *o, const char *prefix)
+void run_outcome_put_problems(struct bytes *b, const struct run_outcome *o, const char *prefix,
+                              bool (*take_warning)(const char *text))
 {
     for (size_t i = 0; i < o->n; i++) {
         const struct run_check *c = &o->checks[i];
         if (c->kind <= CHECK_COMMAND || c->result == CHECK_PASSED) continue;
-        bytes_printf(b, "%s%s", prefix, c->result == CHECK_SKIPPED ? "warning: " : "");
-        if (c->kind != CHECK_SERVICE) bytes_printf(b, "%s: ", c->name);
-        bytes_printf(b, "%s\n", c->reason);
+
+        char *text = c->kind == CHECK_SERVICE ? xstrdup(c->reason) : xasprintf("%s: %s", c->name, c->reason);
+        bool is_warning = c->result == CHECK_SKIPPED;
+        if (!is_warning || !take_warning || !take_warning(text))
+            bytes_printf(b, "%s%s%s\n", prefix, is_warning ? "warning: " : "", text);
+        free(text);
     }
 }
 
@@ -170,14 +174,17 @@ static bool is_of_fixture(char *const *command)
     return command && command[1] && command[2] && strstr(command[2], "read -r code; exit \"${code:-1}\"");
 }
 
-void run_outcome_put_services(struct bytes *b, const struct run_outcome *o, const char *prefix)
+void run_outcome_put_services(struct bytes *b, const struct run_outcome *o, const char *heading)
 {
     int exit = run_outcome_exit(o);
     bool is_signal_of_fixture = exit == RUN_EXIT_REPORTED || exit == RUN_EXIT_UNDECIDED;
     if (exit == EXIT_DONE || (is_signal_of_fixture && is_of_fixture(o->test->command))) return;
 
-    for (size_t i = 0; i < o->n; i++)
-        if (o->checks[i].block) bytes_printf(b, "%s%s", prefix, o->checks[i].block);
+    for (size_t i = 0; i < o->n; i++) {
+        if (!o->checks[i].block) continue;
+        bytes_printf(b, "%s%s", heading, o->checks[i].block);
+        heading = "";
+    }
 }
 
 struct scenario_test *run_outcome_tests(const struct run_outcome *o, const char *details)

@@ -65,10 +65,12 @@ void run_outcome_free(struct run_outcome *o);
 int run_outcome_exit(const struct run_outcome *o);
 /* Returns the first check after the command that has failed, or NULL. */
 const struct run_check *run_outcome_problem(const struct run_outcome *o);
-/* Appends a line for each check after the command. */
-void run_outcome_put_problems(struct bytes *b, const struct run_outcome *o, const char *prefix);
-/* Appends the block of each service after the prefix, if the run has failed and no fixture has printed them. */
-void run_outcome_put_services(struct bytes *b, const struct run_outcome *o, const char *prefix);
+/* Appends a line for each check after the command. Omits a warning for which take_warning, which may be NULL, returns
+ * true. */
+void run_outcome_put_problems(struct bytes *b, const struct run_outcome *o, const char *prefix,
+                              bool (*take_warning)(const char *text));
+/* Appends the heading and the block of each service, if the run has failed and no fixture has printed them. */
+void run_outcome_put_services(struct bytes *b, const struct run_outcome *o, const char *heading);
 /* Returns the checks as o->n tests for TAP and JUnit. The caller frees the array, which borrows its strings. details:
  * for the last test that has failed, or "". */
 struct scenario_test *run_outcome_tests(const struct run_outcome *o, const char *details);

@@ -233,10 +233,13 @@ static void print_messages(const struct reporting *r, const char *verdict)
 {
     const struct test_result *test = r->outcome->test;
     struct bytes text = {0};
-    if (test->skipped)
-        terminal_line(stderr, "pseudo-cluster: the scenario %s was skipped: %s", test->script, test->skipped);
-    run_outcome_put_problems(&text, r->outcome, "pseudo-cluster: ");
-    run_outcome_put_services(&text, r->outcome, "pseudo-cluster: ");
+    char *skipped = test->skipped ? xasprintf("the scenario %s was skipped: %s", test->script, test->skipped) : NULL;
+    if (skipped && !talk_mark_warning(skipped)) terminal_line(stderr, "pseudo-cluster: %s", skipped);
+    free(skipped);
+
+    /* Users have copied fixtures that take a message for a warning, unless it begins with "pseudo-cluster: service ". */
+    run_outcome_put_problems(&text, r->outcome, "pseudo-cluster: ", talk_mark_warning);
+    run_outcome_put_services(&text, r->outcome, "pseudo-cluster: service states at the end of the test:\n");
     if (!r->options->quiet) {
         if (test->script_exit)
             terminal_line(stderr, "pseudo-cluster: the scenario %s failed with exit code %d", test->script,

@@ -217,7 +217,7 @@ json_t *run_verdict(const struct run_outcome *outcome, const struct events_log *
     if (test->exit) capture_plain(&output, test->output, TRACE_LINES);
     put_headline(&headline, outcome);
     bool by_client = put_errors(&error, test, bytes_slice(&output));
-    run_outcome_put_problems(&error, outcome, "");
+    run_outcome_put_problems(&error, outcome, "", NULL);
 
     /* The remedy for a lost connection is to repeat a request, so it needs one that was interrupted. */
     bool was_interrupted =
