@@ -9,7 +9,7 @@
 #include "launcher/cli/command.h"
 #include "launcher/cli/recorded.h"
 #include "launcher/cluster/control_client.h"
-#include "launcher/cluster/members/service_sessions.h"
+#include "launcher/cluster/members/usage.h"
 #include "launcher/cluster/view.h"
 #include "launcher/history/incidents/incident_show.h"
 #include "launcher/history/incidents/incident_writes.h"
@@ -129,15 +129,6 @@ static void print_json(const struct why *w, const struct why_scene *s, const str
     json_decref(all);
 }
 
-static void name_service(struct why *w, const struct why_scene *s, int64_t session)
-{
-    struct map names = {0};
-    service_sessions_read(&names, s->cluster->dir, s->cluster->services, NULL);
-    const char *service = map_get(&names, (uint64_t)session);
-    if (service) why_name_service(w, s, session, service);
-    map_free(&names);
-}
-
 static int explain(const struct why_target *a, const struct globals *g, const struct why_scene *s)
 {
     struct why w = {0};
@@ -155,7 +146,6 @@ static int explain(const struct why_target *a, const struct globals *g, const st
                                                               (uint64_t)a->session)
                                                   : xasprintf("there is no zoo%" PRId64, a->server));
     }
-    if (a->session && s->cluster) name_service(&w, s, a->session);
     char *gap = events_gap(s->log);
     if (gap) why_add_once(&w.unknown, gap);
     free(gap);
@@ -197,11 +187,18 @@ static int run_why(const struct command *self, struct globals *g, int argc, char
     if (exit == EXIT_DONE) {
         char *zkserver = program_beside("zkserver");
         const struct cluster_status running = cluster_status_of(status);
-        struct why_scene scene = {
-            status ? &running : NULL,        &log, cluster.call, clock_us(), zkserver ? zkserver : "zkserver",
-            cluster_restart_voters(&cluster)};
+        struct request_counts counts = {0};
+        if (a.session && status) request_counts_read_clients(&counts, running.dir);
+        struct why_scene scene = {status ? &running : NULL,
+                                  &log,
+                                  cluster.call,
+                                  clock_us(),
+                                  zkserver ? zkserver : "zkserver",
+                                  cluster_restart_voters(&cluster),
+                                  .counts = status ? &counts : NULL};
         exit = log.n_runs ? explain(&a, g, &scene)
                           : talk_fail(EXIT_NO_CLUSTER, xstrdup("there are no recorded events yet"));
+        request_counts_free(&counts);
         free(zkserver);
         events_log_free(&log);
         cluster_handle_close(&same);

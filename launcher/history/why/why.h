@@ -10,6 +10,7 @@
 
 #include "base/bytes.h"
 #include "launcher/cluster/cluster_status.h"
+#include "launcher/cluster/members/usage.h"
 #include "launcher/history/events/events.h"
 #include "launcher/history/why/return.h"
 #include "launcher/terminal/advice.h"
@@ -48,6 +49,7 @@ struct why_scene {
     int64_t now_us;
     const char *zkserver; /* path of the program zkserver */
     size_t voters_of_up;  /* the number that `up` needs to start the same servers again; 0: none */
+    const struct request_counts *counts; /* optional, and only with `cluster`; they give the service of a session */
 };
 
 /* Returns the time that has passed since a moment of the last run, including the sleeps of the machine. */
@@ -59,8 +61,6 @@ void why_ensemble(struct why *w, const struct why_scene *s);
 bool why_server(struct why *w, const struct why_scene *s, int64_t id);
 /* Explains why this session ended. The log must contain its events. Returns false if there are none. */
 bool why_session(struct why *w, const struct why_scene *s, int64_t session);
-/* Adds the service to which the session of that answer belongs. */
-void why_name_service(struct why *w, const struct why_scene *s, int64_t session, const char *service);
 void why_free(struct why *w);
 
 /* --- an ensemble that is known only from its logs (why_logs.c) --- */

@@ -1,5 +1,4 @@
-/* Adds the services of `spawn` to an answer: those that have crashed, and the one that has a session. */
-#include <inttypes.h>
+/* Adds the services of `spawn` that have crashed to an answer. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -31,17 +30,4 @@ void why_crashed_services(struct why *w, const struct why_scene *s, const char *
                 xasprintf("service %s has %s; `logs " SERVICE_PREFIX "%s` prints its output", name, state, name));
         free(state);
     }
-}
-
-void why_name_service(struct why *w, const struct why_scene *s, int64_t session, const char *service)
-{
-    char *id = xasprintf("0x%" PRIx64, (uint64_t)session), *summary = w->summary;
-    const char *found = strstr(summary, id);
-    if (found) {
-        const char *rest = found + strlen(id);
-        w->summary = xasprintf("%.*s of service %s%s", (int)(rest - summary), summary, service, rest);
-        free(summary);
-    }
-    free(id);
-    why_crashed_services(w, s, service);
 }

@@ -7,6 +7,7 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/faults/fault.h"
 #include "launcher/history/events/sentence.h"
+#include "launcher/history/sessions/session_history.h"
 #include "launcher/history/why/why.h"
 #include "launcher/protocol/fields.h"
 #include "launcher/system/text.h"
@@ -14,10 +15,12 @@
 /* A fault that closes connections caused a disconnect that follows within this time, in microseconds. */
 enum { DROPPED_US = 1000000 };
 
-/* Events of the session, as indexes in the log; SIZE_MAX if there is no such event. */
+/* Events of the session, as indexes in the log; NO_EVENT if there is no such event. */
 struct life {
     int64_t id, timeout_ms;
-    size_t attached, left, end, refused;
+    size_t attached, end, refused;
+    size_t left, cut; /* the end of the last connection: on its own, or with all connections of its server */
+    char *name;       /* "session 0x1 of service a" */
 };
 
 static const struct event_line *trace_at(const struct why_scene *s, size_t at)
@@ -27,12 +30,12 @@ static const struct event_line *trace_at(const struct why_scene *s, size_t at)
 
 static int64_t time_at(const struct why_scene *s, size_t at)
 {
-    return at == SIZE_MAX ? 0 : s->log->events[at].at_us;
+    return at == NO_EVENT ? 0 : s->log->events[at].at_us;
 }
 
 static int64_t server_at(const struct why_scene *s, size_t at)
 {
-    return at == SIZE_MAX ? NO_SERVER : s->log->events[at].sid;
+    return at == NO_EVENT ? NO_SERVER : s->log->events[at].sid;
 }
 
 /* Adds a cause with the time and the server of an event. */
@@ -53,29 +56,21 @@ static void add_weak(struct why *w, const struct why_scene *s, int64_t session)
     }
 }
 
-/* Finds the events of the session. Apart from these, the log only contains events about the ensemble. */
-static void follow_life(struct life *l, const struct events_log *log)
+/* Selects the events of a trail. A connection that ends after its session is no cause of anything. */
+static struct life life_of(const struct why_scene *s, const struct session_trail *trail)
 {
-    for (size_t at = 0; at < log->n_events; at++) {
-        const struct event_line *f = &log->events[at];
-        if (!trace_is_traffic(f->kind) || FIELD(f, any_event, session) != l->id) continue;
-        switch (f->kind) {
-        case TRACE_SESSION_OPENED:
-        case TRACE_SESSION_RESUMED:
-            l->attached = at;
-            l->left = SIZE_MAX;
-            l->timeout_ms = FIELD_OR(f, TRACE_SESSION_RESUMED, timeout, l->timeout_ms);
-            break;
-        case TRACE_SESSION_LEFT:
-            if (l->end == SIZE_MAX) l->left = at;
-            break;
-        case TRACE_SESSION_REFUSED: l->refused = at; break;
-        case TRACE_SESSION_EXPIRED:
-            l->timeout_ms = FIELD_OR(f, TRACE_SESSION_EXPIRED, timeout, l->timeout_ms); /* fall through */
-        case TRACE_SESSION_CLOSED: l->end = at; break;
-        default: break;
-        }
+    struct life l = {trail->session,  trail->timeout_ms, trail->last.connected_event,    .left = NO_EVENT,
+                     .cut = NO_EVENT, .end = NO_EVENT,   .refused = trail->refusal_event};
+    if (session_end_of(trail)) {
+        l.end = trail->end_event;
+        l.timeout_ms = FIELD_OR(trace_at(s, l.end), TRACE_SESSION_EXPIRED, timeout, l.timeout_ms);
     }
+    if (trail->last.disconnected_event < l.end)
+        *(trail->last.has_socket_end ? &l.left : &l.cut) = trail->last.disconnected_event;
+
+    l.name = xasprintf("session 0x%" PRIx64 "%s%s", (uint64_t)l.id, trail->service ? " of service " : "",
+                       trail->service ? trail->service : "");
+    return l;
 }
 
 /* Adds a cause with another server, because the events of faults do not have one. */
@@ -129,7 +124,7 @@ static bool is_long_enough(const struct why_scene *s, const struct life *l, size
 static bool is_drop(const struct why_scene *s, const struct life *l, size_t at)
 {
     const struct session_cause *c = effect_of(trace_at(s, at), server_at(s, l->attached));
-    return c && c->at_once && l->left != SIZE_MAX && at < l->left && time_at(s, l->left) - time_at(s, at) < DROPPED_US;
+    return c && c->at_once && l->left != NO_EVENT && at < l->left && time_at(s, l->left) - time_at(s, at) < DROPPED_US;
 }
 
 /* Returns false if the fault follows the client of other sessions. */
@@ -181,24 +176,27 @@ static bool add_server_cause(struct why *w, const struct why_scene *s, const str
     return false;
 }
 
+static void add_cut(struct why *w, const struct why_scene *s, const struct life *l, const char *then)
+{
+    const struct event_line *cut = trace_at(s, l->cut);
+    if (cut->kind == TRACE_EXITED)
+        add(w, s, "server-died", l->cut, xasprintf("the client's server exited%s", then));
+    else
+        add(w, s, "server-stopped-serving", l->cut,
+            xasprintf("the client's server stopped serving (%s)%s", FIELD(cut, any_event, reason), then));
+}
+
 static void add_client_cause(struct why *w, const struct why_scene *s, const struct life *l)
 {
     int64_t server = server_at(s, l->attached);
-    if (l->left != SIZE_MAX) {
+    if (l->left != NO_EVENT) {
         add(w, s, "client-gone", l->left,
             xasprintf("its client disconnected without closing the session (%s) and did not reconnect",
                       FIELD(trace_at(s, l->left), any_event, reason)));
         return;
     }
-    size_t lost = SIZE_MAX;
-    for (size_t at = l->attached; at < l->end; at++) {
-        const struct event_line *f = trace_at(s, at);
-        if (f->kind == TRACE_NOT_SERVING && f->sid == server) lost = at;
-    }
-    if (lost != SIZE_MAX) {
-        add(w, s, "server-stopped-serving", lost,
-            xasprintf("the client's server stopped serving (%s), and the client did not reconnect in time",
-                      FIELD(trace_at(s, lost), TRACE_NOT_SERVING, reason)));
+    if (l->cut != NO_EVENT && trace_at(s, l->cut)->sid == server) {
+        add_cut(w, s, l, ", and the client did not reconnect in time");
         return;
     }
     why_add(w, "client-silent", server, time_at(s, l->attached),
@@ -209,22 +207,18 @@ static void add_client_cause(struct why *w, const struct why_scene *s, const str
 static void explain_expired(struct why *w, const struct why_scene *s, const struct life *l)
 {
     struct bytes text = {0};
-    bytes_printf(&text,
-                 "session 0x%" PRIx64
-                 " has expired: the leader received nothing from its client for the session timeout of ",
-                 (uint64_t)l->id);
+    bytes_printf(&text, "%s has expired: the leader received nothing from its client for the session timeout of ",
+                 l->name);
     put_duration(&text, l->timeout_ms * 1000);
-    bytes_u8(&text, 0);
-    why_print(w, false, (char *)text.data);
-    if (l->attached == SIZE_MAX) {
+    why_print(w, false, bytes_text(&text));
+    if (l->attached == NO_EVENT) {
         why_add(w, "unknown", NO_SERVER, 0,
                 xstrdup("the recorded events do not show which server the client was connected to"));
     } else if (!add_server_cause(w, s, l)) {
         add_client_cause(w, s, l);
     }
     add(w, s, "expired", l->end, xstrdup("was the leader and expired the session"));
-    if (l->refused != SIZE_MAX && l->refused > l->end) {
-        bytes_clear(&text);
+    if (l->refused != NO_EVENT && l->refused > l->end) {
         text = (struct bytes){0};
         bytes_printf(&text, "the client reconnected to this server ");
         put_duration(&text, time_at(s, l->refused) - time_at(s, l->end));
@@ -236,7 +230,7 @@ static void explain_expired(struct why *w, const struct why_scene *s, const stru
 /* Adds the fault that closed the client's connection, or how the client disconnected. */
 static void add_disconnect(struct why *w, const struct why_scene *s, const struct life *l)
 {
-    for (size_t at = l->attached; l->attached != SIZE_MAX && at < l->left; at++) {
+    for (size_t at = l->attached; l->attached != NO_EVENT && at < l->left; at++) {
         if (!is_drop(s, l, at)) continue;
         const struct session_cause *effect = effect_of(trace_at(s, at), server_at(s, l->attached));
         add_cause(w, s, effect->cause, server_at(s, l->left), at,
@@ -250,7 +244,7 @@ static void add_disconnect(struct why *w, const struct why_scene *s, const struc
 /* Adds the present faults that affect the client: those of its server, or of all servers if it is disconnected. */
 static void add_present_faults(struct why *w, const struct why_scene *s, const struct life *l)
 {
-    int64_t server = l->left == SIZE_MAX ? server_at(s, l->attached) : NO_SERVER;
+    int64_t server = l->left == NO_EVENT ? server_at(s, l->attached) : NO_SERVER;
     const struct server_status *row = why_row(s, server);
     size_t before = w->n;
     if (row && why_gone(w, s, row) && row->state == SERVER_PAUSED) why_remedy(w, s, "resume zoo%" PRId64, server);
@@ -263,61 +257,77 @@ static void add_present_faults(struct why *w, const struct why_scene *s, const s
 
 static void explain_alive(struct why *w, const struct why_scene *s, const struct life *l)
 {
-    const struct events_run *run = events_run_of(s->log, trace_at(s, l->attached != SIZE_MAX ? l->attached : l->left));
+    const struct events_run *run = events_run_of(s->log, trace_at(s, l->attached != NO_EVENT ? l->attached : l->left));
     bool here = s->cluster && run == &s->log->runs[s->log->n_runs - 1];
     struct bytes text = {0};
-    bytes_printf(&text, "session 0x%" PRIx64, (uint64_t)l->id);
+    bool is_connected = l->left == NO_EVENT && l->cut == NO_EVENT;
+    bytes_printf(&text, "%s", l->name);
     if (!here) {
         bytes_printf(&text, " was open when the cluster stopped; after the next start its client has ");
         put_duration(&text, l->timeout_ms * 1000);
         bytes_printf(&text, " to reconnect");
-    } else if (l->left != SIZE_MAX) {
+    } else if (!is_connected) {
         bytes_printf(&text, " is open, but its client is disconnected: it expires ");
         put_duration(&text, l->timeout_ms * 1000);
         bytes_printf(&text, " after the disconnect unless the client reconnects");
     } else {
         bytes_printf(&text, " is open");
     }
-    why_print(w, here && l->left == SIZE_MAX, bytes_text(&text));
-    if (l->attached != SIZE_MAX)
+    why_print(w, here && is_connected, bytes_text(&text));
+    if (l->attached != NO_EVENT)
         add(w, s, "connected", l->attached,
             xasprintf("the client connected to this server, with a timeout of %" PRId64 " ms", l->timeout_ms));
-    if (l->left != SIZE_MAX) add_disconnect(w, s, l);
+    if (l->left != NO_EVENT) add_disconnect(w, s, l);
+    if (here && l->cut != NO_EVENT) add_cut(w, s, l, "");
     if (here) add_present_faults(w, s, l);
+}
+
+/* Returns false if the log has no event about the session. */
+static bool explain(struct why *w, const struct why_scene *s, const struct life *l, enum session_end end)
+{
+    if (l->attached == NO_EVENT && l->end == NO_EVENT && l->left == NO_EVENT && l->refused == NO_EVENT) {
+        why_refusals(w, s, NO_SERVER);
+        if (w->n) why_print(w, false, xasprintf("the client of %s was refused", l->name));
+        return w->n > 0;
+    }
+    if (!end && l->refused != NO_EVENT) {
+        why_print(w, false, xasprintf("%s does not exist: it ended before the oldest recorded event", l->name));
+        add(w, s, "unknown", l->refused,
+            xasprintf("rejected it: %s", FIELD(trace_at(s, l->refused), any_event, reason)));
+    } else if (!end) {
+        explain_alive(w, s, l);
+    } else if (end == SESSION_END_OF_TEST) {
+        why_print(w, false, xasprintf("%s was closed at the end of a test", l->name));
+        add(w, s, "closed", l->end, xstrdup("closed the session, because the end of the test had stopped its service"));
+    } else if (end == SESSION_END_CLOSED) {
+        why_print(w, false, xasprintf("%s was closed by its client", l->name));
+        add(w, s, "closed", l->end, xstrdup("the client closed the session on this server"));
+    } else if (end == SESSION_END_ORDERED) {
+        why_print(w, false, xasprintf("%s was expired with `expire`", l->name));
+        add(w, s, "expire", l->end,
+            xstrdup("expired the session because of the `expire` command, although the client may have been healthy"));
+    } else {
+        explain_expired(w, s, l);
+    }
+    add_weak(w, s, l->id);
+    why_refusals(w, s, NO_SERVER);
+    return true;
 }
 
 bool why_session(struct why *w, const struct why_scene *s, int64_t session)
 {
     *w = (struct why){0};
     if (why_logs_event(s->log)) return why_logged_session(w, s, session);
-    struct life l = {session, 0, SIZE_MAX, SIZE_MAX, SIZE_MAX, SIZE_MAX};
-    follow_life(&l, s->log);
-    if (l.attached == SIZE_MAX && l.end == SIZE_MAX && l.left == SIZE_MAX && l.refused == SIZE_MAX) {
-        why_refusals(w, s, NO_SERVER);
-        if (w->n) why_print(w, false, xasprintf("the client of session 0x%" PRIx64 " was refused", (uint64_t)session));
-        return w->n > 0;
-    }
-    if (l.end == SIZE_MAX && l.refused != SIZE_MAX) {
-        why_print(w, false,
-                  xasprintf("session 0x%" PRIx64 " does not exist: it ended before the oldest recorded event",
-                            (uint64_t)session));
-        add(w, s, "unknown", l.refused, xasprintf("rejected it: %s", FIELD(trace_at(s, l.refused), any_event, reason)));
-    } else if (l.end == SIZE_MAX) {
-        explain_alive(w, s, &l);
-    } else if (strcmp(FIELD(trace_at(s, l.end), any_event, reason), reason_text(REASON_SERVICE_STOPPED)) == 0) {
-        why_print(w, false, xasprintf("session 0x%" PRIx64 " was closed at the end of a test", (uint64_t)session));
-        add(w, s, "closed", l.end, xstrdup("closed the session, because the end of the test had stopped its service"));
-    } else if (trace_at(s, l.end)->kind == TRACE_SESSION_CLOSED) {
-        why_print(w, false, xasprintf("session 0x%" PRIx64 " was closed by its client", (uint64_t)session));
-        add(w, s, "closed", l.end, xstrdup("the client closed the session on this server"));
-    } else if (strcmp(FIELD(trace_at(s, l.end), any_event, reason), reason_text(REASON_ORDERED)) == 0) {
-        why_print(w, false, xasprintf("session 0x%" PRIx64 " was expired with `expire`", (uint64_t)session));
-        add(w, s, "expire", l.end,
-            xstrdup("expired the session because of the `expire` command, although the client may have been healthy"));
-    } else {
-        explain_expired(w, s, &l);
-    }
-    add_weak(w, s, session);
-    why_refusals(w, s, NO_SERVER);
-    return true;
+
+    struct session_history h = {0};
+    if (s->counts) session_history_count(&h, s->counts, s->cluster->services);
+    session_history_fold(&h, s->log, true);
+    const struct session_trail *trail = session_history_get(&h, session);
+    const struct life l = life_of(s, trail);
+    bool is_known = explain(w, s, &l, session_end_of(trail));
+    if (is_known && trail->service) why_crashed_services(w, s, trail->service);
+
+    free(l.name);
+    session_history_free(&h);
+    return is_known;
 }

@@ -6,25 +6,23 @@
 #include "base/xalloc.h"
 #include "launcher/protocol/fields.h"
 #include "launcher/system/text.h"
+#include "launcher/testing/clients/earlier_sessions.h"
 #include "launcher/testing/clients/selected_clients.h"
 #include "os/clock.h"
 
 /* A session of a client. */
 struct client_session {
     struct away_client client;
-    const struct usage_item *record;        /* of its process, or NULL */
     const struct server_status *serving_it; /* NULL unless it has a connection that works */
     bool is_selected;
     bool is_closed; /* by its client */
     bool is_replaced;
     const struct away_client *predecessor; /* whose session it replaces, or NULL */
-    int64_t received_us;                   /* when the server sent the reply that opened it */
 };
 
 struct away_search {
     struct away_clients *away;
     struct selected_clients selected;
-    struct map records;         /* session -> the first item of counts.processes */
     struct map connections;     /* session -> its last connection, if a server lists it */
     struct client_session *all; /* in the order of their opening */
     size_t n;
@@ -33,22 +31,19 @@ struct away_search {
 /* --- one session --- */
 
 /* Returns true if a client of the user has had the session since `up` or `reset`. */
-static bool has_client(const struct away_search *s, const struct session_trail *trail)
+static bool has_client(const struct away_clients *away, const struct session_trail *trail)
 {
-    const struct away_clients *away = s->away;
-    bool is_own = usage_list_of(&away->counts.own, trail->session).n > 0;
     bool is_newer_than_lists = trail->opened_us > away->at_us;
-    if (is_own || is_newer_than_lists) return false;
+    if (trail->is_own || is_newer_than_lists) return false;
 
-    if (usage_list_of(&away->counts.requests, trail->session).n > 0) return true;
-    if (trail->connected_us < away->sessions.origin_us) return false;
-    if (trail->is_resumed) return true;
+    if (trail->has_request) return true;
+    if (trail->last.connected_us < away->sessions.origin_us) return false;
+    if (trail->last.is_resumed) return true;
 
     /* A client can abandon its attempt before it receives the session, for example while the server is paused. */
-    bool has_left_at_once =
-        trail->has_socket_end && trail->disconnected_us - trail->opened_us < (int64_t)BACK_AFTER_MS * US_PER_MS;
-    if (has_left_at_once && !map_get(&s->records, (uint64_t)trail->session)) return false;
-    return usage_list_of(&away->counts.withheld, trail->session).n == 0;
+    bool has_left_at_once = trail->last.has_socket_end &&
+                            trail->last.disconnected_us - trail->opened_us < (int64_t)BACK_AFTER_MS * US_PER_MS;
+    return !trail->is_withheld && (!has_left_at_once || trail->process);
 }
 
 static bool has_ended(const struct sessions *sessions, const struct session_trail *trail)
@@ -72,14 +67,12 @@ static struct client_key key_of(const struct away_client *client)
 static struct client_session session_of(const struct away_search *s, const struct session_trail *trail)
 {
     const struct connection *connection = map_get(&s->connections, (uint64_t)trail->session);
-    struct client_session one = {.client = {.trail = trail}, .record = map_get(&s->records, (uint64_t)trail->session)};
+    struct client_session one = {.client = {.trail = trail}};
     struct away_client *client = &one.client;
     one.is_selected = selected_clients_match(&s->selected, trail->session) != MATCH_NO;
-    const struct usage_list released = usage_list_of(&s->away->counts.released, trail->session);
-    one.received_us = released.n > 0 ? released.items->number : trail->opened_us;
-    if (one.record) {
-        client->pid = one.record->number;
-        client->process = (const char *)one.record->text.p;
+    if (trail->process) {
+        client->pid = trail->process->number;
+        client->process = (const char *)trail->process->text.p;
     } else if (connection) {
         client->pid = connection->pid;
         client->process = connection->process;
@@ -87,21 +80,20 @@ static struct client_session session_of(const struct away_search *s, const struc
 
     /* A server in read-only mode has sessions that the leader does not list. */
     bool is_read_only = connection && connection->at->server->state == SERVER_READ_ONLY;
-    client->lost_us = trail->disconnected_us;
+    client->lost_us = trail->last.disconnected_us;
     if (!is_read_only && has_ended(&s->away->sessions, trail)) {
         client->state = AWAY_ENDED;
-        bool has_expired_first = trail->expired_us && (!client->lost_us || trail->expired_us < client->lost_us);
-        if (has_expired_first) client->lost_us = trail->expired_us;
+        if (session_has_expired_first(trail)) client->lost_us = trail->expired_us;
     } else if (connection && works(&s->away->status, connection->at->server, key_of(client))) {
         client->state = AWAY_RECONNECTED;
         one.serving_it = connection->at->server;
-    } else if (trail->connected_us > s->away->at_us && !trail->disconnected_us) {
+    } else if (trail->last.connected_us > s->away->at_us && !trail->last.disconnected_us) {
         client->state = AWAY_RECONNECTED; /* after its server has written the list */
     }
 
     /* The server reports a close only if the client has waited for the reply. */
     bool has_ended_quietly = client->state == AWAY_ENDED && !trail->expired_us;
-    bool has_server_stop = trail->disconnected_us && !trail->has_socket_end;
+    bool has_server_stop = trail->last.disconnected_us && !trail->last.has_socket_end;
     one.is_closed = trail->closed_us || (has_ended_quietly && !has_server_stop);
     return one;
 }
@@ -165,7 +157,7 @@ static struct client_session *losses_take(struct session_losses *losses, const s
 
 static int64_t closed_us_of(const struct session_trail *trail)
 {
-    return trail->closed_us ? trail->closed_us : trail->disconnected_us;
+    return trail->closed_us ? trail->closed_us : trail->last.disconnected_us;
 }
 
 /* Lets each session replace one ended session of its process. Without a refusal before it, a brief session is more
@@ -175,10 +167,9 @@ static void find_replacements(struct away_search *s)
     struct session_losses all = losses_of(s, false), refused = losses_of(s, true);
     for (struct client_session *one = s->all; one < s->all + s->n; one++) {
         if (!one->client.trail->opened_us) continue;
-        int64_t lasted_us = closed_us_of(one->client.trail) - one->received_us;
+        int64_t lasted_us = closed_us_of(one->client.trail) - one->client.trail->received_us;
         bool is_brief = one->is_closed && lasted_us < (int64_t)BACK_AFTER_MS * US_PER_MS;
-        bool has_request = usage_list_of(&s->away->counts.requests, one->client.trail->session).n > 0;
-        if (is_brief && !has_request && s->away->brief_return == BRIEF_RETURN_WITH_REQUEST) continue;
+        if (is_brief && !one->client.trail->has_request && s->away->brief_return == BRIEF_RETURN_WITH_REQUEST) continue;
 
         struct client_session *old = losses_take(is_brief ? &refused : &all, &one->client);
         if (!old) continue;
@@ -198,10 +189,10 @@ static void find_replacements(struct away_search *s)
 static int64_t back_us_of(const struct client_session *one)
 {
     const struct session_trail *trail = one->client.trail;
-    if (!trail->is_resumed && !one->predecessor) return 0;
+    if (!trail->last.is_resumed && !one->predecessor) return 0;
 
     int64_t back_us =
-        (trail->is_resumed ? trail->connected_us : one->received_us) + ((int64_t)BACK_AFTER_MS * US_PER_MS);
+        (trail->last.is_resumed ? trail->last.connected_us : trail->received_us) + ((int64_t)BACK_AFTER_MS * US_PER_MS);
     if (one->serving_it) back_us += client_delay_us(one->serving_it, key_of(&one->client));
     return one->is_closed && closed_us_of(trail) < back_us ? closed_us_of(trail) : back_us;
 }
@@ -209,8 +200,8 @@ static int64_t back_us_of(const struct client_session *one)
 static bool was_back(const struct client_session *one)
 {
     const struct session_trail *trail = one->client.trail;
-    bool has_ended_alone = trail->has_socket_end && one->client.lost_us == trail->disconnected_us;
-    return has_ended_alone && back_us_of(one) <= trail->disconnected_us;
+    bool has_ended_alone = trail->last.has_socket_end && one->client.lost_us == trail->last.disconnected_us;
+    return has_ended_alone && back_us_of(one) <= trail->last.disconnected_us;
 }
 
 static int64_t earlier_us_of(const struct client_session *one)
@@ -219,7 +210,7 @@ static int64_t earlier_us_of(const struct client_session *one)
 
     const struct away_client *old = one->predecessor;
     if (!old) return one->client.trail->opened_us;
-    return old->earlier_us ? old->earlier_us : old->trail->connected_us;
+    return old->earlier_us ? old->earlier_us : old->trail->last.connected_us;
 }
 
 /* Assumes that the process exists. */
@@ -230,30 +221,29 @@ static bool is_away(const struct away_clients *away, const struct client_session
     int64_t began_us = away->sessions.test_began_us;
     bool is_of_earlier_test = one->client.state == AWAY_ENDED
                                   ? one->client.lost_us <= began_us
-                                  : session_trail_is_of_earlier_test(one->client.trail, began_us);
+                                  : session_is_of_earlier_test(one->client.trail, &away->log, began_us);
     return !is_of_earlier_test;
 }
 
 static void find_away(struct away_search *s)
 {
     struct away_clients *away = s->away;
-    for (size_t i = away->counts.processes.n; i-- > 0;)
-        map_put(&s->records, (uint64_t)away->counts.processes.items[i].session, &away->counts.processes.items[i]);
+    session_history_count(&away->trails, &away->counts, away->status.services);
     for (size_t i = 0; i < away->sessions.n; i++) {
         struct connection *c = &away->sessions.connections[i];
-        int64_t server = session_trails_get(&away->trails, c->session)->server;
+        int64_t server = session_history_get(&away->trails, c->session)->last.server;
         if (server == NO_SERVER || server == c->at->server->id) map_put(&s->connections, (uint64_t)c->session, c);
     }
 
     /* The event log may have deleted all events of an old session. */
-    usage_each(item, &away->sessions.disconnected) session_trails_get(&away->trails, item->session);
+    usage_each(item, &away->sessions.disconnected) session_history_get(&away->trails, item->session);
 
     s->all = xcalloc(away->trails.n + 1, sizeof *s->all);
     for (size_t i = 0; i < away->trails.n; i++)
-        if (has_client(s, away->trails.all[i])) s->all[s->n++] = session_of(s, away->trails.all[i]);
+        if (has_client(away, away->trails.all[i])) s->all[s->n++] = session_of(s, away->trails.all[i]);
     find_replacements(s);
 
-    const json_t *endings = FIELD(away->trails.log.flushed, result_line, endings);
+    const json_t *endings = FIELD(away->log.flushed, result_line, endings);
     away->all = xcalloc(s->n + 1, sizeof *away->all);
     away->exited = xcalloc(s->n + 1, sizeof *away->exited);
     away->replaced = xcalloc(s->n + 1, sizeof *away->replaced);
@@ -266,7 +256,7 @@ static void find_away(struct away_search *s)
             bool has_returned = one->serving_it || one->is_closed;
             if (has_returned && back_us_of(one) > away->last_back_us) away->last_back_us = back_us_of(one);
             if (one->serving_it) away->n_connected++;
-        } else if (!one->serving_it && request_counts_has_exited(&away->counts, one->record)) {
+        } else if (!one->serving_it && request_counts_has_exited(&away->counts, one->client.trail->process)) {
             one->client.was_back = was_back(one);
             away->exited[away->n_exited++] = one->client;
         } else {
@@ -297,8 +287,8 @@ static bool read_evidence(struct away_clients *away, struct cluster_handle *ense
         *why = xstrdup("a server has run Apache ZooKeeper, which does not report lost connections, or could not write "
                        "to " USAGE_FOLDER);
     else if (!away->sessions.origin_us)
-        *why = xstrdup("the cluster is being reset or stopped, or another release of pseudo-cluster has started it");
-    return !*why && session_trails_read(&away->trails, ensemble, why);
+        *why = xstrdup("the cluster is being reset or stopped");
+    return !*why && session_history_read(&away->trails, &away->log, ensemble, why);
 }
 
 static void clear_result(struct away_clients *away)
@@ -321,7 +311,6 @@ bool away_clients_find(struct away_clients *away, struct client_word selected)
     if (exists) find_away(&s);
 
     selected_clients_free(&s.selected);
-    map_free(&s.records);
     map_free(&s.connections);
     free(s.all);
     return exists;
@@ -341,7 +330,8 @@ bool away_clients_read(struct away_clients *away, struct cluster_handle *ensembl
 void away_clients_free(struct away_clients *away)
 {
     clear_result(away);
-    session_trails_free(&away->trails);
+    session_history_free(&away->trails);
+    events_log_free(&away->log);
     request_counts_free(&away->counts);
     sessions_free(&away->sessions);
     json_decref(away->end);

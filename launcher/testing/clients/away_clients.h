@@ -8,8 +8,9 @@
 #define LAUNCHER_AWAY_CLIENTS_H
 
 #include "launcher/cluster/members/sessions.h"
+#include "launcher/history/sessions/session_history.h"
+#include "launcher/supervisor/cluster_handle.h"
 #include "launcher/testing/clients/client_access.h"
-#include "launcher/testing/clients/session_trails.h"
 
 /* A library needs this time to react to a reconnect, for example to register again. */
 enum { BACK_AFTER_MS = 200 };
@@ -61,7 +62,8 @@ struct away_clients {
     struct cluster_status status;
     struct sessions sessions;
     struct request_counts counts;
-    struct session_trails trails;
+    struct events_log log;
+    struct session_history trails; /* of the present run */
 };
 
 #define away_each(client, away)                                                                                        \

@@ -53,7 +53,7 @@ static bool has_new_exit(const struct away_clients *away, bool needs_each_exit, 
 static const struct incident *fault_of(const struct away_client *client, const struct incidents *in,
                                        const struct events_log *log)
 {
-    int64_t since_us = client->earlier_us ? client->earlier_us : client->trail->connected_us;
+    int64_t since_us = client->earlier_us ? client->earlier_us : client->trail->last.connected_us;
     for (size_t i = in->n; i-- > 0;) {
         const struct incident *incident = &in->all[i];
         if (incident->run != &log->runs[log->n_runs - 1] || incident->at_us < since_us) break;
@@ -71,7 +71,7 @@ static void put_client(struct bytes *b, const struct away_client *client, const 
     else
         bytes_printf(b, "an unknown process");
     if (client->state == AWAY_RECONNECTED) {
-        bytes_printf(b, " has only just reconnected to zoo%" PRId64, trail->server);
+        bytes_printf(b, " has only just reconnected to zoo%" PRId64, trail->last.server);
         return;
     }
 
@@ -81,7 +81,7 @@ static void put_client(struct bytes *b, const struct away_client *client, const 
     else if (client->state == AWAY_ENDED && client->pid)
         bytes_printf(b, ", and no new session of at least %d ms has replaced it", BACK_AFTER_MS);
     if (client->earlier_us) bytes_printf(b, ". The client had returned, but too briefly to be back");
-    if (trail->server != NO_SERVER) bytes_printf(b, ". Its last server was zoo%" PRId64, trail->server);
+    if (trail->last.server != NO_SERVER) bytes_printf(b, ". Its last server was zoo%" PRId64, trail->last.server);
     if (fault)
         bytes_printf(b, ". The fault was: %s", fault->what);
     else
@@ -95,11 +95,11 @@ static void put_client(struct bytes *b, const struct away_client *client, const 
 static void put_clients(struct bytes *b, const struct away_clients *away, size_t most)
 {
     struct incidents in;
-    incidents_find(&in, &away->trails.log);
+    incidents_find(&in, &away->log);
     bytes_printf(b, "%zu %s away", away->n, away->n == 1 ? "client is" : "clients are");
     for (size_t i = 0; i < away->n && i < most; i++) {
         bytes_printf(b, ". ");
-        put_client(b, &away->all[i], fault_of(&away->all[i], &in, &away->trails.log));
+        put_client(b, &away->all[i], fault_of(&away->all[i], &in, &away->log));
     }
     bytes_printf(b, ". A client that was closed while it was disconnected looks away until its process exits");
     incidents_free(&in);
@@ -130,18 +130,18 @@ static int judge_exits(const struct away_clients *away, struct client_word selec
     if (!selected.by || away->n_exited == 0 || has_successor) return EXIT_DONE;
 
     struct incidents in;
-    incidents_find(&in, &away->trails.log);
+    incidents_find(&in, &away->log);
     const struct away_client *client = NULL;
     bool was_away = false;
     for (size_t i = away->n_exited; i-- > 0 && !was_away;) {
         client = &away->exited[i];
-        was_away = !client->was_back || fault_of(client, &in, &away->trails.log);
+        was_away = !client->was_back || fault_of(client, &in, &away->log);
     }
 
     struct bytes b = {0};
     if (was_away) {
         bytes_printf(&b, "a selected client has exited while it was away. ");
-        put_client(&b, client, fault_of(client, &in, &away->trails.log));
+        put_client(&b, client, fault_of(client, &in, &away->log));
     } else {
         bytes_printf(&b, "process %" PRId64 " (%s) has exited without closing its session", client->pid,
                      client->process);
@@ -250,7 +250,7 @@ static int64_t patience_us(const struct away_client *client, const struct map *a
 {
     const struct session_trail *trail = client->trail;
     if (client->state == AWAY_RECONNECTED) return (int64_t)VERDICT_WAIT_MS * US_PER_MS;
-    if (client->access != ACCESS_OPEN || map_get(awaited, connection_key(trail->session, trail->connected_us)))
+    if (client->access != ACCESS_OPEN || map_get(awaited, connection_key(trail->session, trail->last.connected_us)))
         return 0;
 
     int64_t half_ms = trail->timeout_ms / 2;
@@ -262,11 +262,11 @@ static void write_awaited(const struct away_clients *away, const struct map *awa
 {
     away_each(client, away) {
         int64_t patience = patience_us(client, awaited);
-        bool was_lost_before = client->state != AWAY_RECONNECTED && client->trail->connected_us < began_us;
+        bool was_lost_before = client->state != AWAY_RECONNECTED && client->trail->last.connected_us < began_us;
         if (!was_lost_before || patience == 0 || away->at_us < began_us + patience) continue;
 
         const struct usage_record record = {USAGE_CONNECTION, .session = client->trail->session,
-                                            .number = client->trail->connected_us};
+                                            .number = client->trail->last.connected_us};
         usage_awaited_add(away->status.dir, record);
     }
 }

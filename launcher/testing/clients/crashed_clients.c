@@ -39,9 +39,10 @@ struct faults_met {
 /* Returns the hit that has failed a request, and has reset the connection before the last one; or NULL. */
 static const struct event_line *earlier_hit(const struct events_log *log, const struct session_trail *trail)
 {
-    for (size_t i = log->n_events; trail->earlier_reset_us && i-- > 0;) {
+    const struct session_connection previous = session_previous(trail);
+    for (size_t i = log->n_events; previous.is_reset && i-- > 0;) {
         const struct event_line *event = &log->events[i];
-        if (event->kind == TRACE_HIT && llabs(event->at_us - trail->earlier_reset_us) <= SAME_MOMENT_US) return event;
+        if (event->kind == TRACE_HIT && llabs(event->at_us - previous.disconnected_us) <= SAME_MOMENT_US) return event;
     }
     return NULL;
 }
@@ -49,10 +50,10 @@ static const struct event_line *earlier_hit(const struct events_log *log, const 
 /* Returns true if the client has resumed its session, and has sent no request since then. */
 static bool is_silent(const struct away_clients *away, const struct session_trail *trail)
 {
-    if (!trail->is_resumed) return false;
+    if (!trail->last.is_resumed) return false;
 
     usage_each(item, &away->counts.active)
-        if (item->session == trail->session && item->number >= trail->connected_us) return false;
+        if (item->session == trail->session && item->number >= trail->last.connected_us) return false;
     return true;
 }
 
@@ -61,8 +62,9 @@ static bool is_silent(const struct away_clients *away, const struct session_trai
 static bool has_returned_briefly(const struct away_clients *away, const struct away_client *client)
 {
     const struct session_trail *trail = client->trail;
-    bool was_brief = client->earlier_us || (trail->has_socket_end && client->lost_us < trail->connected_us + EXIT_US);
-    return was_brief && is_silent(away, trail) && earlier_hit(&away->trails.log, trail);
+    bool was_brief =
+        client->earlier_us || (trail->last.has_socket_end && client->lost_us < trail->last.connected_us + EXIT_US);
+    return was_brief && is_silent(away, trail) && earlier_hit(&away->log, trail);
 }
 
 int64_t crashed_clients_known_us(const struct away_clients *away)
@@ -70,14 +72,14 @@ int64_t crashed_clients_known_us(const struct away_clients *away)
     int64_t known_us = 0;
     for (size_t i = 0; i < away->trails.n; i++) {
         const struct session_trail *trail = away->trails.all[i];
-        int64_t until_us = trail->connected_us + EXIT_US;
+        int64_t until_us = trail->last.connected_us + EXIT_US;
         if (until_us <= away->at_us || until_us <= known_us) continue;
 
         /* The events are newer than the lists of connections, so a later end needs another reading. */
-        if (trail->closed_us || (trail->disconnected_us && trail->disconnected_us < away->at_us)) continue;
+        if (trail->closed_us || (trail->last.disconnected_us && trail->last.disconnected_us < away->at_us)) continue;
 
         bool has_znodes = usage_list_of(&away->sessions.ephemerals, trail->session).n > 0;
-        if (has_znodes && is_silent(away, trail) && earlier_hit(&away->trails.log, trail)) known_us = until_us;
+        if (has_znodes && is_silent(away, trail) && earlier_hit(&away->log, trail)) known_us = until_us;
     }
     return known_us;
 }
@@ -99,7 +101,7 @@ static bool selects(const struct event_line *fault, const struct session_trail *
         int64_t session = 0;
         has_session |= text && parse_session(text, &session) && session == trail->session;
     }
-    return has_session && (json_array_size(targets) == 0 || numbers_contain(targets, trail->server));
+    return has_session && (json_array_size(targets) == 0 || numbers_contain(targets, trail->last.server));
 }
 
 /* A client pings after a third of its session timeout, and disconnects after two thirds. */
@@ -118,9 +120,10 @@ static struct faults_met find_faults(const struct away_client *client, const str
     int64_t blocked_us = 0; /* when the present block began; 0 if there is none */
     int64_t starved_us = 0; /* the same for replies that are missing or too late */
     for (const struct event_line *event = log->events; event < log->events + log->n_events; event++) {
-        if (event->run + 1 != log->n_runs || event->at_us > until_us || event->at_us < trail->connected_us) continue;
+        if (event->run + 1 != log->n_runs || event->at_us > until_us || event->at_us < trail->last.connected_us)
+            continue;
 
-        bool is_of_server = event->sid == trail->server;
+        bool is_of_server = event->sid == trail->last.server;
         bool is_at_end = is_of_server && event->at_us >= client->lost_us - SAME_MOMENT_US;
         if (event->kind == TRACE_HIT && is_at_end) met.hit = event;
 
@@ -152,21 +155,21 @@ int64_t client_hidden_us(const struct away_clients *away, const struct away_clie
 {
     const struct session_trail *trail = client->trail;
     const struct client_key key = {trail->session, .pid = client->pid};
-    const struct events_log *log = &away->trails.log;
+    const struct events_log *log = &away->log;
     int64_t paused_us = INT64_MAX, blocked_us = INT64_MAX;
     for (const struct event_line *event = log->events; event < log->events + log->n_events; event++) {
-        if (event->run + 1 != log->n_runs || event->at_us < trail->connected_us) continue;
+        if (event->run + 1 != log->n_runs || event->at_us < trail->last.connected_us) continue;
 
         /* A repair just before the recorded loss has only revealed it, unless another fault has followed. */
         bool is_at_end = client->lost_us && event->at_us >= client->lost_us - SAME_MOMENT_US;
         if (is_at_end && event->at_us > last_fault_us) continue;
 
-        if (event->sid == trail->server && event->kind == TRACE_RESUMED) paused_us = INT64_MAX;
-        if (event->sid == trail->server && event->kind == TRACE_PAUSED && event->at_us < paused_us)
+        if (event->sid == trail->last.server && event->kind == TRACE_RESUMED) paused_us = INT64_MAX;
+        if (event->sid == trail->last.server && event->kind == TRACE_PAUSED && event->at_us < paused_us)
             paused_us = event->at_us;
         if (!is_fault_of(event, "drop-clients") && !is_fault_of(event, "heal")) continue;
 
-        if (!client_is_among_blocked(FIELD(event, TRACE_FAULT, blocked), trail->server, key))
+        if (!client_is_among_blocked(FIELD(event, TRACE_FAULT, blocked), trail->last.server, key))
             blocked_us = INT64_MAX;
         else if (event->at_us < blocked_us)
             blocked_us = event->at_us;
@@ -180,13 +183,13 @@ static bool was_cut(const struct away_clients *away, const struct away_client *c
 {
     /* Without the end of its socket, the server has stopped serving, or an active fault hides that end. */
     const struct session_trail *trail = client->trail;
-    if (!trail->has_socket_end || met->ends_with_repair) return true;
-    if (trail->is_reset && (met->hit || met->is_aimed_at)) return true;
+    if (!trail->last.has_socket_end || met->ends_with_repair) return true;
+    if (trail->last.is_reset && (met->hit || met->is_aimed_at)) return true;
 
     /* A client closes its connection if it receives no replies. */
     bool is_blocked = false;
     servers_each(server, &away->status) {
-        if (server->id == trail->server)
+        if (server->id == trail->last.server)
             is_blocked = client_is_blocked_at(server, (struct client_key){trail->session, .pid = client->pid});
     }
     return met->is_aimed_at && is_blocked;
@@ -195,9 +198,8 @@ static bool was_cut(const struct away_clients *away, const struct away_client *c
 bool client_was_cut(const struct away_clients *away, const struct away_client *client)
 {
     const struct session_trail *trail = client->trail;
-    const struct faults_met met = find_faults(client, &away->trails.log);
-    bool has_worked =
-        trail->is_resumed ? !is_silent(away, trail) : usage_list_of(&away->counts.requests, trail->session).n > 0;
+    const struct faults_met met = find_faults(client, &away->log);
+    bool has_worked = trail->last.is_resumed ? !is_silent(away, trail) : trail->has_request;
     if (met.was_starved || (client->earlier_us && !has_worked)) return true;
     return has_returned_briefly(away, client) || was_cut(away, client, &met);
 }
@@ -205,7 +207,7 @@ bool client_was_cut(const struct away_clients *away, const struct away_client *c
 /* Returns the name of the fault that has cut the connection, which the caller frees; NULL if there is none. */
 static char *cut_text(const struct away_clients *away, const struct away_client *client, const struct incidents *in)
 {
-    const struct events_log *log = &away->trails.log;
+    const struct events_log *log = &away->log;
     const struct faults_met met = find_faults(client, log);
     bool has_returned = has_returned_briefly(away, client);
     if (!has_returned && !was_cut(away, client, &met)) return NULL;
@@ -289,7 +291,7 @@ static char *exit_text(struct crash_search *s, const struct away_client *client)
 {
     const json_t *service = service_of_process(s->away, client->pid);
     if (service && !s->includes_services) return NULL;
-    if (!s->in.all) incidents_find(&s->in, &s->away->trails.log);
+    if (!s->in.all) incidents_find(&s->in, &s->away->log);
 
     if (service) {
         const enum own_exit exit = own_exit_of(s->away, client, service, &s->in);

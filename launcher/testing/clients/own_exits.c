@@ -58,8 +58,9 @@ const json_t *service_of_process(const struct away_clients *away, int64_t pid)
 enum own_exit own_exit_of(const struct away_clients *away, const struct away_client *client, const json_t *service,
                           const struct incidents *in)
 {
-    const struct events_log *log = &away->trails.log;
-    const struct service_run run = find_run(log, FIELD(service, status_service, name), client->trail->connected_us);
+    const struct events_log *log = &away->log;
+    const struct service_run run =
+        find_run(log, FIELD(service, status_service, name), client->trail->last.connected_us);
 
     /* Without the start, the event log may also have deleted the command that has ended the process. */
     if (!run.started_us || run.is_ended_by_command) return OWN_EXIT_NONE;

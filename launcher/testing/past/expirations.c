@@ -10,26 +10,19 @@
 #include "base/xalloc.h"
 #include "launcher/cli/recorded.h"
 #include "launcher/cluster/members/committed.h"
+#include "launcher/history/sessions/session_history.h"
 #include "launcher/protocol/fields.h"
 #include "launcher/system/exits.h"
 #include "launcher/system/text.h"
 #include "launcher/testing/clients/selected_clients.h"
 #include "wire/proto.h"
 
-/* What the event log shows about a session. */
-struct session_fate {
-    const struct event_line *expiry; /* the last one in the present run, or NULL */
-    bool was_opened;
-    bool was_presented; /* by its client, to reconnect */
-    bool was_closed;
-};
-
 struct expiry_counting {
     const struct past *past;
     int64_t since_us;
     int64_t leading_us; /* when the present leader began to serve */
     struct events_log log;
-    struct map fates; /* session -> struct session_fate */
+    struct session_history trails;
     struct sessions sessions;
     struct request_counts counts;
     struct selected_clients clients;
@@ -43,24 +36,6 @@ bool expiries_read(struct events_log *log, struct cluster_handle *ensemble, char
 }
 
 /* --- the events --- */
-
-static void take_event(struct expiry_counting *c, const struct event_line *event)
-{
-    if (event->kind == TRACE_SERVING && event->sid == c->sessions.leader) c->leading_us = event->at_us;
-
-    int64_t session = FIELD(event, any_event, session);
-    if (!session || !trace_is_traffic(event->kind)) return;
-
-    struct session_fate *fate = map_get(&c->fates, (uint64_t)session);
-    if (!fate) {
-        fate = xcalloc(1, sizeof *fate);
-        map_put(&c->fates, (uint64_t)session, fate);
-    }
-    if (event->kind == TRACE_SESSION_EXPIRED && event->run + 1 == c->log.n_runs) fate->expiry = event;
-    fate->was_opened |= event->kind == TRACE_SESSION_OPENED;
-    fate->was_presented |= event->kind == TRACE_SESSION_RESUMED || event->kind == TRACE_SESSION_REFUSED;
-    fate->was_closed |= event->kind == TRACE_SESSION_CLOSED;
-}
 
 /* Returns the reason why an expiry may be missing in the event log, which the caller frees; NULL if there is none. */
 static char *gap_text(const struct expiry_counting *c)
@@ -122,19 +97,18 @@ static void keep_first(struct expiry_counting *c, const struct event_line *expir
 static void count_expiry(struct expiry_counting *c, const struct event_line *expiry)
 {
     int64_t session = FIELD(expiry, TRACE_SESSION_EXPIRED, session);
-    const struct session_fate *fate = map_get(&c->fates, (uint64_t)session);
+    const struct session_trail *trail = session_history_get(&c->trails, session);
     enum match match = selected_clients_match(&c->clients, session);
-    bool is_own = usage_list_of(&c->counts.own, session).n > 0;
-    if (!fate || fate->expiry != expiry || fate->was_closed || is_own || match == MATCH_NO) return;
+    bool is_last = trail->expiry_event == (size_t)(expiry - c->log.events);
+    if (!is_last || trail->closed_us || trail->is_own || match == MATCH_NO) return;
 
     /* The counts outlive the events of a session, and also a server that was killed before it sent its event. */
-    bool was_used = fate->was_presented || usage_list_of(&c->counts.requests, session).n > 0;
-    bool was_withheld = usage_list_of(&c->counts.withheld, session).n > 0;
+    bool was_used = trail->was_presented || trail->has_request;
     bool may_lack_events = c->log.traffic_pruned_us != 0;
-    if (!was_used && (was_withheld || (!fate->was_opened && !may_lack_events))) return;
+    if (!was_used && (trail->is_withheld || (!trail->opened_us && !may_lack_events))) return;
 
     bool is_alive = sessions_have_live(&c->sessions, session);
-    if (!was_used && !fate->was_opened) {
+    if (!was_used && !trail->opened_us) {
         doubt(c->count, xasprintf("the first events of the session 0x%" PRIx64 " were deleted", (uint64_t)session),
               false);
     } else if (!sessions_of_leader(&c->sessions) || (is_alive && is_pending(c, expiry))) {
@@ -153,15 +127,21 @@ static void count_expiry(struct expiry_counting *c, const struct event_line *exp
 
 static int count_all(struct expiry_counting *c, struct client_word client, char **why)
 {
-    for (size_t i = 0; i < c->log.n_events; i++) take_event(c, &c->log.events[i]);
+    session_history_count(&c->trails, &c->counts, NULL);
+    session_history_fold(&c->trails, &c->log, true);
     bool exists = !client.by || selected_clients_find(&c->clients, client, &c->sessions, &c->counts);
-    if (!exists && !map_get(&c->fates, (uint64_t)c->clients.session)) {
+    if (!exists && !map_get(&c->trails.by_session, (uint64_t)c->clients.session)) {
         *why = selected_clients_missing(client, c->past->ensemble->cluster.call, !c->counts.uncounted.n);
         return EXIT_FAILED;
     }
 
-    for (const struct event_line *event = c->log.events; event < c->log.events + c->log.n_events; event++)
-        if (event->kind == TRACE_SESSION_EXPIRED && event->at_us > c->since_us) count_expiry(c, event);
+    const struct event_line *end = c->log.events + c->log.n_events;
+    for (const struct event_line *event = c->log.events; event < end; event++)
+        if (event->kind == TRACE_SERVING && event->sid == c->sessions.leader) c->leading_us = event->at_us;
+    for (const struct event_line *event = c->log.events; event < end; event++) {
+        bool is_recent = event->run + 1 == c->log.n_runs && event->at_us > c->since_us;
+        if (event->kind == TRACE_SESSION_EXPIRED && is_recent) count_expiry(c, event);
+    }
 
     char *gap = gap_text(c);
     if (gap) doubt(c->count, gap, false);
@@ -183,15 +163,13 @@ int expirations_count(struct usage_count *count, struct counterexample *first, c
     c.since_us = past->mark ? mark.at_us : c.sessions.origin_us;
     int exit = EXIT_FAILED;
     if (!past->status->attached && !c.sessions.origin_us) {
-        *why = xstrdup("another release of pseudo-cluster has started the cluster; restart it with `down` and `up`");
+        *why = xstrdup("the cluster is being reset or stopped");
     } else if (expiries_read(&c.log, past->ensemble, why)) {
         request_counts_read_clients(&c.counts, past->status->dir);
         exit = count_all(&c, client, why);
     }
 
-    size_t at = 0;
-    for (struct map_slot *slot; (slot = map_next(&c.fates, &at));) free(slot->value);
-    map_free(&c.fates);
+    session_history_free(&c.trails);
     selected_clients_free(&c.clients);
     request_counts_free(&c.counts);
     sessions_free(&c.sessions);

@@ -37,10 +37,7 @@ static int64_t lost_us_of(const struct block_session *one)
 {
     const struct session_trail *trail = one->trail;
     if (!trail || one->connection || trail->closed_us) return 0;
-
-    bool has_expired_first =
-        trail->expired_us && (!trail->disconnected_us || trail->expired_us < trail->disconnected_us);
-    return has_expired_first ? trail->expired_us : trail->disconnected_us;
+    return session_has_expired_first(trail) ? trail->expired_us : trail->last.disconnected_us;
 }
 
 static void add_session(struct block_sessions *found, struct block_session one)
@@ -127,10 +124,10 @@ static void put_connection(struct bytes *b, const struct block_session *one, con
 {
     const struct connection *c = one->connection;
     bytes_printf(b, "connected to %s", c->at->server->name);
-    if (one->trail && one->trail->connected_us) {
+    if (one->trail && one->trail->last.connected_us) {
         bytes_printf(b, " for ");
-        put_age(b, e, one->trail->connected_us);
-        if (one->trail->is_resumed) bytes_printf(b, " after a reconnect");
+        put_age(b, e, one->trail->last.connected_us);
+        if (one->trail->last.is_resumed) bytes_printf(b, " after a reconnect");
     }
 
     /* Each server lists the ephemeral znodes of all sessions. */
@@ -155,8 +152,8 @@ static void put_session(struct bytes *b, const struct block_session *one, const 
         bytes_printf(b, trail->closed_us ? "closed by the service " : "lost its connection ");
         put_age(b, e, trail->closed_us ? trail->closed_us : lost_us_of(one));
         bytes_printf(b, " ago%s", trail->expired_us && !trail->closed_us ? ", and has expired" : "");
-    } else if (trail->server != NO_SERVER) {
-        bytes_printf(b, "its last connection was to zoo%" PRId64 ", which has not listed it", trail->server);
+    } else if (trail->last.server != NO_SERVER) {
+        bytes_printf(b, "its last connection was to zoo%" PRId64 ", which has not listed it", trail->last.server);
     } else {
         bytes_printf(b, "no server has listed a connection");
     }

@@ -11,6 +11,7 @@
 #include "launcher/protocol/services.h"
 #include "launcher/system/platform.h"
 #include "launcher/testing/clients/crashed_clients.h"
+#include "launcher/testing/clients/earlier_sessions.h"
 #include "launcher/testing/clients/selected_clients.h"
 #include "launcher/testing/services/service_returns.h"
 #include "os/clock.h"
@@ -36,7 +37,7 @@ static bool is_detected(const struct incident *incident)
 
 static void find_faults(struct service_evidence *e)
 {
-    const struct events_log *log = &e->away.trails.log;
+    const struct events_log *log = &e->away.log;
     struct incidents in;
     incidents_find(&in, log);
     e->faults.all = xcalloc(in.n + 1, sizeof *e->faults.all);
@@ -67,7 +68,7 @@ void service_evidence_read(struct service_evidence *e, struct cluster_handle *en
     if (has_other_servers) {
         free(why);
         why = NULL;
-        session_trails_read(&away->trails, ensemble, &why); /* only for the faults */
+        session_history_read(&away->trails, &away->log, ensemble, &why); /* only for the faults */
     }
     e->is_blind = has_other_servers || platform_clients_problem();
     e->problem = why;
@@ -90,12 +91,6 @@ enum client_access access_for_new_session(const struct cluster_status *status, c
 
 /* --- sessions --- */
 
-/* Returns true if the server has ended the session while its client was still connected. */
-static bool has_expired_first(const struct session_trail *trail)
-{
-    return trail->expired_us && (!trail->disconnected_us || trail->expired_us <= trail->disconnected_us);
-}
-
 static bool is_alive(const struct sessions *sessions, const struct session_trail *trail)
 {
     if (sessions_of_leader(sessions)) return sessions_have_live(sessions, trail->session);
@@ -104,10 +99,8 @@ static bool is_alive(const struct sessions *sessions, const struct session_trail
 
 static bool is_used(const struct away_clients *away, const struct session_trail *trail)
 {
-    bool has_request = usage_list_of(&away->counts.requests, trail->session).n > 0;
-    bool is_kept = !trail->disconnected_us && !trail->closed_us && !trail->expired_us &&
-                   usage_list_of(&away->counts.withheld, trail->session).n == 0;
-    return has_request || is_kept || map_get(&away->replacements, (uint64_t)trail->session);
+    bool is_kept = !trail->last.disconnected_us && !trail->closed_us && !trail->expired_us && !trail->is_withheld;
+    return trail->has_request || is_kept || map_get(&away->replacements, (uint64_t)trail->session);
 }
 
 /* An expiry, a reset, a signal and the end of serving are recorded before the client can react. If the client has
@@ -116,9 +109,10 @@ static int64_t recorded_loss_us(const struct away_client *client)
 {
     const struct session_trail *trail = client->trail;
     if (!client->lost_us) return INT64_MAX;
-    if (has_expired_first(trail)) return trail->expired_us;
-    if (trail->has_socket_end && !trail->is_reset) return client->lost_us - ((int64_t)TIMES_APART_MS * US_PER_MS);
-    return trail->signalled_us ? trail->signalled_us : client->lost_us;
+    if (session_has_expired_first(trail)) return trail->expired_us;
+    if (trail->last.is_reset) return client->lost_us;
+    if (trail->last.has_socket_end) return client->lost_us - ((int64_t)TIMES_APART_MS * US_PER_MS);
+    return trail->last.signalled_us ? trail->last.signalled_us : client->lost_us;
 }
 
 /* Completes a session that is away, or that would be away if its process still existed. newest: pid -> the last session
@@ -126,7 +120,7 @@ static int64_t recorded_loss_us(const struct away_client *client)
 static void take_absence(struct service_session *one, const struct service_evidence *e,
                          const struct away_client *client, bool has_exited, const struct map *newest)
 {
-    const json_t *endings = FIELD(e->away.trails.log.flushed, result_line, endings);
+    const json_t *endings = FIELD(e->away.log.flushed, result_line, endings);
     const struct client_key key = {one->id, client->pid, .is_strict = true};
     one->access =
         has_exited ? access_for_new_session(&e->away.status, endings) : client_access_of(&e->away.status, endings, key);
@@ -141,8 +135,9 @@ static void take_absence(struct service_session *one, const struct service_evide
 
     /* A client that runs can also close its own connection, because the fault has delayed its replies. For a process
      * that has exited, the exit is the more likely cause. */
-    bool has_met_fault = fault->at_us >= (client->earlier_us ? client->earlier_us : trail->connected_us);
-    bool is_cut = has_expired_first(trail) || client_was_cut(&e->away, client) || (has_met_fault && !has_exited);
+    bool has_met_fault = fault->at_us >= (client->earlier_us ? client->earlier_us : trail->last.connected_us);
+    bool is_cut =
+        session_has_expired_first(trail) || client_was_cut(&e->away, client) || (has_met_fault && !has_exited);
     if (!is_cut) return;
 
     one->state = has_exited ? SESSION_ORPHANED : SESSION_CUT;
@@ -166,19 +161,16 @@ static void find_sessions(struct service_facts *facts, struct service_evidence *
     selected_clients_find(&selected, word, &away->sessions, &away->counts);
     away_clients_find(away, word);
 
-    /* A search of the connections can also find a process, but not after a fault has cut its connection. */
-    struct map recorded = {0}, by_id = {0}, newest = {0};
-    for (size_t i = away->counts.processes.n; i-- > 0;)
-        map_put(&recorded, (uint64_t)away->counts.processes.items[i].session, &away->counts.processes.items[i]);
-
+    struct map by_id = {0}, newest = {0};
     struct service_session *all = xcalloc(away->trails.n + 1, sizeof *all);
     size_t n = 0;
     bool has_unknown = false;
     for (size_t i = 0; i < away->trails.n; i++) {
         const struct session_trail *trail = away->trails.all[i];
-        if (trail->connected_us < since_us || usage_list_of(&away->counts.own, trail->session).n > 0) continue;
+        if (trail->last.connected_us < since_us || trail->is_own) continue;
 
-        const struct usage_item *process = map_get(&recorded, (uint64_t)trail->session);
+        /* A search of the connections can also find a process, but not after a fault has cut its connection. */
+        const struct usage_item *process = trail->process;
         bool is_replacement = map_get(&away->replacements, (uint64_t)trail->session) != NULL;
         has_unknown |= !process;
         if (!(process || is_replacement) || selected_clients_match(&selected, trail->session) != MATCH_YES) continue;
@@ -186,7 +178,7 @@ static void find_sessions(struct service_facts *facts, struct service_evidence *
         all[n] = (struct service_session){.id = trail->session,
                                           .timeout_ms = trail->timeout_ms,
                                           .opened_us = trail->opened_us,
-                                          .connected_us = trail->connected_us,
+                                          .connected_us = trail->last.connected_us,
                                           .is_alive = is_alive(&away->sessions, trail),
                                           .is_used = is_used(away, trail)};
         if (process) map_put(&newest, (uint64_t)process->number, &all[n]);
@@ -205,7 +197,7 @@ static void find_sessions(struct service_facts *facts, struct service_evidence *
         if (!one) continue;
 
         one->seems_replaced = true;
-        bool has_exited = request_counts_has_exited(&away->counts, map_get(&recorded, (uint64_t)one->id));
+        bool has_exited = request_counts_has_exited(&away->counts, client->trail->process);
         take_absence(one, e, client, has_exited, &newest);
     }
 
@@ -217,7 +209,6 @@ static void find_sessions(struct service_facts *facts, struct service_evidence *
     if (n > 0 && facts->reset_us > since_us && all[0].opened_us > facts->back_us) facts->back_us = all[0].opened_us;
 
     facts->knows_processes = n > 0 || !has_unknown;
-    map_free(&recorded);
     map_free(&by_id);
     map_free(&newest);
     selected_clients_free(&selected);
@@ -253,7 +244,7 @@ static int64_t find_coming_cut(const struct service_evidence *e, const struct se
 /* Returns true if a fault for one client blocks a running process of the service. */
 static bool has_blocked_process(const struct away_clients *away, const json_t *service)
 {
-    const json_t *endings = FIELD(away->trails.log.flushed, result_line, endings);
+    const json_t *endings = FIELD(away->log.flushed, result_line, endings);
     pid_t *all = NULL, keeper = (pid_t)FIELD(service, status_service, keeper);
     bool is_blocked = false;
     for (size_t i = keeper ? platform_descendants(keeper, &all) : 0; i-- > 0;) {
@@ -271,7 +262,7 @@ struct service_facts service_evidence_of(struct service_evidence *e, const json_
         .at_us = away->at_us,
         .service = service,
         .faults = &e->faults,
-        .access = access_for_new_session(&away->status, FIELD(away->trails.log.flushed, result_line, endings)),
+        .access = access_for_new_session(&away->status, FIELD(away->log.flushed, result_line, endings)),
         .has_blocked_process = FIELD(service, status_service, can_check) && has_blocked_process(away, service),
         .lacks_evidence = e->problem != NULL,
         .has_disconnected = away->sessions.disconnected.n > 0,

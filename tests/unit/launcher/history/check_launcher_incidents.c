@@ -670,7 +670,7 @@ TEST(why_a_session_expired)
     event(300, 1, "resumed", "{\"signal\":\"SIGCONT\",\"op\":3,\"verb\":\"resume\"}");
     event(400, 1, "session-left", "{\"session\":\"0xab\",\"reason\":\"connection closed\"}");
     event(5000, 3, "session-expired", "{\"session\":\"0xab\",\"timeout\":4000,\"reason\":\"timeout\"}");
-    struct why_scene scene = {NULL, &events, "pseudo-cluster", 6000000, "zkserver", 0};
+    struct why_scene scene = {NULL, &events, "pseudo-cluster", 6000000, "zkserver", 0, NULL};
     struct why w;
     ck_assert(why_session(&w, &scene, 0xab));
     ck_assert_str_eq(w.causes[0].code, "client-gone"); /* a pause shorter than the timeout is not the cause */
@@ -683,7 +683,7 @@ static const char *cause_of_expiry(void)
 {
     static char code[32];
     event(60000, 3, "session-expired", "{\"session\":\"0xab\",\"timeout\":4000,\"reason\":\"timeout\"}");
-    struct why_scene scene = {NULL, &events, "pseudo-cluster", 70000000, "zkserver", 0};
+    struct why_scene scene = {NULL, &events, "pseudo-cluster", 70000000, "zkserver", 0, NULL};
     struct why w;
     ck_assert(why_session(&w, &scene, 0xab));
     snprintf(code, sizeof code, "%s", w.causes[0].code);

@@ -34,9 +34,9 @@ static int64_t us(int64_t ms)
 
 static struct session_trail *opened(int64_t at_ms)
 {
-    struct session_trail *trail = session_trails_get(&away.trails, (int64_t)away.trails.n + 1);
-    trail->server = SERVER;
-    trail->opened_us = trail->connected_us = us(at_ms);
+    struct session_trail *trail = session_history_get(&away.trails, (int64_t)away.trails.n + 1);
+    trail->last.server = SERVER;
+    trail->opened_us = trail->last.connected_us = us(at_ms);
     usage_list_add(&away.counts.processes, (struct usage_item){.session = trail->session, .number = process});
     return trail;
 }
@@ -146,10 +146,10 @@ TEST(a_process_can_exit_before_or_after_it_is_back)
     process = EXITED_PID;
     expired(1000, 1500);
     struct session_trail *next = opened(2000);
-    next->has_socket_end = true;
+    next->last.has_socket_end = true;
     next->expired_us = us(4000);
     for (int64_t exit_ms = 2199; exit_ms <= 2200; exit_ms++) {
-        next->disconnected_us = us(exit_ms);
+        next->last.disconnected_us = us(exit_ms);
         ck_assert_int_eq(away_at(5000), NOBODY);
         ck_assert_uint_eq(away.n_exited, 1);
         ck_assert(away.exited->was_back == (exit_ms == 2200));

@@ -292,7 +292,8 @@ TEST(why_uses_the_events_of_running_members)
     const struct cluster_status status = cluster_status_of(cluster);
     for (int minutes = 0; minutes < 4; minutes += 3) {
         struct why w;
-        why_ensemble(&w, &(struct why_scene){&status, &log, "pseudo-cluster", (100 + 60 * minutes) * SECOND_US, "", 0});
+        why_ensemble(
+            &w, &(struct why_scene){&status, &log, "pseudo-cluster", (100 + 60 * minutes) * SECOND_US, "", 0, NULL});
         for (size_t i = 0; i < w.n; i++) bytes_printf(&result, "%s ", w.causes[i].code);
         ck_assert_uint_gt(json_array_size(w.advice), 0);
         why_free(&w);
