@@ -199,6 +199,20 @@ bool connect_is_of_launcher(struct slice frame)
     return connect_request_get(&c, &connect) && slice_equal(connect.passwd, slice_of(passwd, sizeof passwd));
 }
 
+int32_t reply_error(struct slice frame, int32_t op)
+{
+    struct cursor c = cursor_slice(frame);
+    struct reply_header h;
+    if (!reply_header_get(&c, &h)) return 0;
+    if (h.err != 0 || op != OP_MULTI) return h.err;
+
+    for (struct multi_header m; multi_header_get(&c, &m) && !m.done && m.type == OP_ERROR;) {
+        int32_t error = cursor_i32(&c);
+        if (error != 0) return error;
+    }
+    return 0;
+}
+
 static bool event_read(struct slice frame, struct watcher_event *e)
 {
     struct cursor c = cursor_slice(frame);
@@ -262,6 +276,30 @@ static void put_without_ids(struct bytes *b, struct slice path)
         else
             bytes_u8(b, '?');
         i += part ? part : printable ? printable : 1;
+    }
+}
+
+/* isalnum() depends on the locale, which can differ between the launcher and the server. */
+static bool is_in_word(uint8_t c)
+{
+    return c < 0x80 && isalnum(c);
+}
+
+void path_words_put(struct bytes *b, struct slice path)
+{
+    size_t len = path.len > 0 ? (size_t)path.len : 0;
+    for (size_t at = 0; at < len;) {
+        /* A group of a UUID can consist of letters. */
+        bool varies = is_uuid(path.p + at, len - at);
+        size_t end = varies ? at + UUID_SIZE : at;
+        for (; end < len && is_in_word(path.p[end]); end++) varies |= isdigit(path.p[end]) != 0;
+        if (end == at) end++;
+
+        if (varies)
+            bytes_u8(b, '*');
+        else
+            bytes_put(b, path.p + at, end - at);
+        at = end;
     }
 }
 
@@ -344,6 +382,17 @@ bool request_name_put(struct bytes *b, struct slice frame, struct slice aliases)
     if (!naming_part(frame, &part)) return true;
     bytes_u8(b, ' ');
     part_pattern_put(b, &part, aliases);
+    return true;
+}
+
+bool request_kind_put(struct bytes *b, struct slice frame)
+{
+    int32_t op = request_op(frame);
+    if (op == OP_ERROR) return false;
+
+    struct slice path = request_path(frame);
+    bytes_printf(b, "%s%s", request_op_word(op), path.len > 0 ? " " : "");
+    path_words_put(b, path);
     return true;
 }
 

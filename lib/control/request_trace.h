@@ -80,6 +80,9 @@ bool path_is_in_subtree(struct slice path, struct slice selection);
 bool request_has_path(struct slice frame, struct slice selection);
 /* Returns true if the first frame of a connection requests a session for the launcher itself (wire/passwd.h). */
 bool connect_is_of_launcher(struct slice frame);
+/* Returns the error in a reply, also that of an operation in a multi; 0 if there is none, or if the reply is malformed.
+ * op: the result of request_op() for its request. */
+int32_t reply_error(struct slice frame, int32_t op);
 /* Returns the path of a watch event in a frame that is sent; null if it is no event. */
 struct slice event_path(struct slice frame);
 
@@ -95,6 +98,10 @@ void path_pattern_put(struct bytes *b, struct slice path, struct slice aliases);
 /* Appends the pattern of an operation's path, with '#' behind it if the server adds a sequence number. */
 void part_pattern_put(struct bytes *b, const struct request_part *part, struct slice aliases);
 
+/* Appends the coarser pattern that `drill` uses: '*' replaces each UUID, and each word that contains a digit. A word
+ * consists of letters and digits. */
+void path_words_put(struct bytes *b, struct slice path);
+
 /* Returns true if the text matches a pattern in which only '*' is special. It matches any bytes. */
 bool wildcard_matches(struct slice pattern, struct slice text);
 /* Removes the first line from a text, and returns it without its line feed. */
@@ -103,7 +110,9 @@ struct slice slice_take_line(struct slice *text);
 /* Appends the name of a request: "set /visits", "create /locks/a-#" for a sequential znode, "close". Returns false if
  * request_op() is OP_ERROR. */
 bool request_name_put(struct bytes *b, struct slice frame, struct slice aliases);
-/* The same for a watch event in a frame that is sent: "deleted /locks/a-#". Returns false if it is no event. */
+/* The same with path_words_put(): "set /offsets/part-*". This name is the kind of the request. */
+bool request_kind_put(struct bytes *b, struct slice frame);
+/* Appends the name of a watch event that is sent: "deleted /locks/a-#". Returns false if it is no event. */
 bool event_name_put(struct bytes *b, struct slice frame, struct slice aliases);
 
 /* An operation with the pattern of its path. */

@@ -17,15 +17,7 @@ bool logged_answer(const struct logged *r, struct reply_header *h, struct cursor
 /* In a multi that fails, each operation has an error: 0 before the failed one, and a placeholder behind it. */
 int32_t logged_error(const struct logged *r)
 {
-    struct cursor answer;
-    struct reply_header h;
-    if (!logged_answer(r, &h, &answer)) return 0;
-    if (h.err != 0 || r->op != OP_MULTI) return h.err;
-    for (struct multi_header m; multi_header_get(&answer, &m) && !m.done && m.type == OP_ERROR;) {
-        int32_t error = cursor_i32(&answer);
-        if (error != 0) return error;
-    }
-    return 0;
+    return reply_error(bytes_slice(&r->answer), r->op);
 }
 
 bool logged_succeeded(const struct logged *r)

@@ -65,7 +65,7 @@ static void record_requests(struct messages *o, struct slice line)
 }
 
 /* Sends the second answer to "lose". It is sent at once, so that the supervisor has it before the client reacts. */
-static void report_hit(void *arg, struct slice name)
+static void report_hit(void *arg, struct slice name, int64_t session)
 {
     struct messages *o = arg;
     char id[24];
@@ -74,18 +74,25 @@ static void report_hit(void *arg, struct slice name)
     json_put_slice(w, FIELD_KEY(TRACE_ANSWER, lost), name);
     FIELD_PUT(w, TRACE_ANSWER, fault, fault_name(o->losing.fault));
     FIELD_PUT(w, TRACE_ANSWER, op, o->losing.op);
+    FIELD_PUT(w, TRACE_ANSWER, session, session);
     control_end(w);
     control_flush(o->control);
 }
 
 /* {"cmd":"lose","fault":"reply lost","path":"2f61","session":"0x1000..","op":4,"id":18}
  * Injects the fault once, at the next request or event with this path and session, both of which are optional. Answers
- * at once, and again with {"lost":"set /a"}, "fault" and "op" when it has happened. fault "" cancels it. path is
- * hexadecimal. */
+ * at once, and again with {"lost":"set /a"}, "fault", "op" and "session" when it has happened. fault "" cancels it.
+ * path is hexadecimal, and so is "kinds", which has the permitted kinds of request as lines. For "of_new_session",
+ * "needs_success" and "stalls", see struct request_target. */
 static void lose(struct messages *o, struct slice line)
 {
-    struct request_target t = {.nth = 1, .hit = report_hit, .arg = o};
-    struct bytes path = {0}, session = {0};
+    struct request_target t = {.nth = 1,
+                               .of_new_session = message_number(line, "of_new_session", 0) != 0,
+                               .needs_success = message_number(line, "needs_success", 0) != 0,
+                               .stalls = message_number(line, "stalls", 0) != 0,
+                               .hit = report_hit,
+                               .arg = o};
+    struct bytes path = {0}, session = {0}, kinds = {0};
     if (!find_fault(line, &t.fault)) {
         message_refuse(o, line, FAULT_WRONG);
         return;
@@ -97,7 +104,10 @@ static void lose(struct messages *o, struct slice line)
     }
     message_hex(line, "path", &path);
     message_hex(line, "session", &session);
+    message_hex(line, "kinds", &kinds);
     t.path = bytes_slice(&path);
+    t.names = bytes_slice(&kinds);
+    t.by_kind = t.names.len > 0;
     t.session = (int64_t)strtoull(bytes_text(&session), NULL, 16);
     o->losing.id = message_number(line, "id", 0);
     o->losing.op = message_number(line, "op", 0);
@@ -106,6 +116,7 @@ static void lose(struct messages *o, struct slice line)
     message_done(o, line);
     bytes_free(&path);
     bytes_free(&session);
+    bytes_free(&kinds);
 }
 
 /* {"cmd":"client","session":72057594037927936,"of_test":1,"id":19}

@@ -34,6 +34,9 @@ struct requests {
     struct request_target target;
     char *names, *aliases, *path; /* the bytes of these fields of the target */
     int64_t *met;                 /* for each name, the number of such requests or events until now */
+    int64_t aimed_us;
+    bool is_spent;            /* target.hit was called */
+    struct waiter *stall_end; /* resets the stalled connections */
     struct turns turns;
     char *held, *until, *turn_aliases; /* the bytes of their slices */
     struct bytes naming;               /* memory for names */
@@ -107,20 +110,80 @@ static bool can_hit(const struct request_target *t, bool is_event, struct slice 
     return !fault_has(t->fault, POINT_AT_EVENT) && (!fault_has(t->fault, POINT_AT_WRITE) || request_writes(frame));
 }
 
+/* Returns the counter of the frame's name if the frame fulfils the conditions of the fault, otherwise NULL. Leaves that
+ * name in q->naming. */
+static int64_t *match(struct requests *q, const struct conn_requests *r, bool is_event, struct slice frame)
+{
+    const struct request_target *t = &q->target;
+    bool is_other_session =
+        (t->session != 0 && t->session != r->session) || (t->of_new_session && r->opened_us < q->aimed_us);
+    if (q->is_spent || is_other_session || !can_hit(t, is_event, frame)) return NULL;
+
+    bytes_clear(&q->naming);
+    bool has_name = t->by_kind ? request_kind_put(&q->naming, frame)
+                               : (is_event ? event_name_put : request_name_put)(&q->naming, frame, t->aliases);
+    if (!has_name) return NULL;
+    if (t->path.len > 0 &&
+        !(is_event ? path_is_selected(event_path(frame), t->path) : request_has_path(frame, t->path)))
+        return NULL;
+    return counter_of(q, bytes_slice(&q->naming));
+}
+
+static void report_hit(struct requests *q, const struct conn_requests *r, struct slice name)
+{
+    if (!q->target.hit) return;
+    q->is_spent = true;
+    q->target.hit(q->target.arg, name, r->session);
+}
+
 /* Returns true if the fault is due at this frame. Counts the frames that fulfil its conditions. */
 static bool is_target(struct requests *q, const struct conn_requests *r, bool is_event, struct slice frame)
 {
     const struct request_target *t = &q->target;
-    if (!can_hit(t, is_event, frame) || (t->session != 0 && t->session != r->session)) return false;
-    bytes_clear(&q->naming);
-    if (!(is_event ? event_name_put : request_name_put)(&q->naming, frame, t->aliases)) return false;
-    if (t->path.len > 0 &&
-        !(is_event ? path_is_selected(event_path(frame), t->path) : request_has_path(frame, t->path)))
-        return false;
-    int64_t *met = counter_of(q, bytes_slice(&q->naming));
+    int64_t *met = match(q, r, is_event, frame);
     if (!met || (++*met != t->nth && !session_fault_recurs(&q->sessions, r->session))) return false;
     if (q->late.held || bytes_waiting(&q->late.frame) > 0) return false; /* only one write can be late at a time */
-    if (t->hit) t->hit(t->arg, bytes_slice(&q->naming));
+    report_hit(q, r, bytes_slice(&q->naming));
+    return true;
+}
+
+/* --- a stalled connection --- */
+
+static void stall(struct requests *q, struct conn_requests *r)
+{
+    enum { STALL_MOST_US = 1000 * 1000 };
+    r->is_stalled = true;
+    waiter_after(q->stall_end, STALL_MOST_US);
+}
+
+static void reset_stalled(void *net)
+{
+    struct net *n = net;
+    list_each_safe(l, &n->conns[CONN_UP]) {
+        struct conn *c = list_entry(l, struct conn, of_state);
+        if (c->kind == LINK_CLIENT && requests_of(c) && requests_of(c)->is_stalled) conn_reset(c);
+    }
+}
+
+/* Notes a request whose reply decides about the fault. A connection has one such request at a time. */
+static void await_success(struct requests *q, struct conn_requests *r, struct slice frame)
+{
+    if (r->may_lose_reply || !match(q, r, false, frame)) return;
+    struct cursor header = cursor_slice(frame);
+    r->lost_xid = cursor_i32(&header);
+    r->may_lose_reply = true;
+}
+
+/* Takes the reply to that request. Returns true if it is lost. */
+static bool loses_success(struct requests *q, struct conn_requests *r, struct slice reply)
+{
+    const struct request_target *t = &q->target;
+    r->may_lose_reply = false;
+    bool is_armed = t->fault == POINT_REPLY_LOST && t->needs_success && !q->is_spent;
+    if (!is_armed || reply_error(reply, request_name_parse(t->names).op) != 0) return false;
+
+    stall(q, r);
+    report_hit(q, r, t->names);
     return true;
 }
 
@@ -251,6 +314,11 @@ static bool inject(struct conn *c, struct conn_requests *r, enum point_fault fau
     r->is_chosen = fault == POINT_OTHER_ORDER || fault_has(fault, POINT_AFTER_REPLY);
     if (r->awaits_kill) session_fault_hit(&c->net->requests->sessions, r->session);
     if (r->is_chosen || r->awaits_kill || fault == POINT_OLD_READ) return true;
+    if (c->net->requests->target.stalls) {
+        stall(c->net->requests, r);
+        if (!r->reply_is_lost) r->pending--;
+        return r->reply_is_lost;
+    }
     stop_reading(c, r);
     if (fault == POINT_LATE_WRITE) delay_write(c, r, frame);
     if (fault == POINT_REQUEST_LOST && --r->pending == 0) conn_reset(c);
@@ -262,13 +330,16 @@ bool requests_take(struct conn *c, struct conn_requests *r, struct slice frame)
     struct requests *q = c->net->requests;
     if (!r->met && connect_is_of_launcher(frame)) r->ignored = true;
     if (r->ignored) return true;
-    if (r->awaits_kill) return false;
+    if (r->awaits_kill || r->is_stalled) return false;
     learn_session(c, r);
     consider_commits(c, r, frame);
     late_event_end(&q->event, c);
     if (!r->met) {
+        struct connect_request connect;
+        struct cursor at = cursor_slice(frame);
         r->met = true;
         r->turn.active_us = clock_us();
+        if (connect_request_get(&at, &connect) && connect.session_id == 0) r->opened_us = r->turn.active_us;
         record(c, r, TRACED_CONNECT, frame);
         record_ports(c, r);
         return session_fault_connect(&q->sessions, c, frame);
@@ -276,7 +347,9 @@ bool requests_take(struct conn *c, struct conn_requests *r, struct slice frame)
     if (!session_fault_request(&q->sessions, c, r, frame)) return false;
     record(c, r, TRACED_REQUEST, frame);
     remember(c->net, frame);
-    bool due = is_target(q, r, false, frame) && (q->target.fault != POINT_OLD_READ || read_old(c, r));
+    if (q->target.needs_success) await_success(q, r, frame);
+    bool due = !q->target.needs_success && is_target(q, r, false, frame) &&
+               (q->target.fault != POINT_OLD_READ || read_old(c, r));
     r->pending++;
     return !due || inject(c, r, q->target.fault, frame);
 }
@@ -327,11 +400,12 @@ static bool look_at(struct conn *c, struct conn_requests *r, uint8_t *reply, siz
         session_fault_connected(&c->net->requests->sessions, reply, len);
         return true;
     }
+    if (r->may_lose_reply && xid == r->lost_xid) r->reply_is_lost = loses_success(c->net->requests, r, frame);
     if (r->reply_is_lost && xid == r->lost_xid) {
         record(c, r, TRACED_REPLY, frame);
         return false;
     }
-    if (r->awaits_kill && r->pending == 0) return false;
+    if ((r->awaits_kill || r->is_stalled) && r->pending == 0) return false;
     if (r->event_is_late) {
         r->event_is_late = false;
         return true;
@@ -426,6 +500,7 @@ static void make_requests(struct net *n)
     q->fd = -1;
     q->late.begin = waiter_timer(n->config.loop, begin_late_write, n);
     q->late.release = waiter_timer(n->config.loop, release_commits, n);
+    q->stall_end = waiter_timer(n->config.loop, reset_stalled, n);
     late_event_init(&q->event, n);
     session_fault_init(&q->sessions, n);
     net_use_faults(n);
@@ -472,6 +547,8 @@ void requests_aim(struct net *n, const struct request_target *t)
     free(q->path);
     free(q->met);
     q->target = *t;
+    q->aimed_us = clock_us();
+    q->is_spent = false;
     q->names = keep(&q->target.names);
     q->aliases = keep(&q->target.aliases);
     q->path = keep(&q->target.path);
@@ -540,6 +617,7 @@ void requests_free(struct net *n)
     free(n->requests->until);
     waiter_free(n->requests->late.begin);
     waiter_free(n->requests->late.release);
+    waiter_free(n->requests->stall_end);
     late_event_free(&n->requests->event);
     session_fault_free(&n->requests->sessions);
     bytes_free(&n->requests->late.frame);

@@ -70,8 +70,15 @@ struct request_target {
     int64_t session;              /* 0: any */
     int64_t nth;                  /* the first one for which the others hold is 1 */
     int64_t settle_us, outage_us; /* see struct session_fault */
-    /* Called when the fault is injected; NULL: never. name: as above, borrowed. */
-    void (*hit)(void *arg, struct slice name);
+    bool by_kind;                 /* the names are those of request_kind_put() */
+    bool of_new_session;          /* the session must be opened after the fault is armed */
+
+    /* For a lost request or reply. */
+    bool needs_success; /* only the reply to a write that succeeds is lost. Needs one name, and `stalls` */
+    bool stalls;        /* the connection carries nothing more, and the caller has a second to break it in its own way */
+
+    /* Called when the fault is injected, which then happens only once; NULL: never. name: as above, borrowed. */
+    void (*hit)(void *arg, struct slice name, int64_t session);
     void *arg;
 };
 
@@ -107,6 +114,9 @@ struct conn_requests {
     bool is_chosen; /* the fault changes the reply to lost_xid, or follows it */
     bool
         awaits_kill; /* its process is about to be killed: no request is executed, and nothing follows the lost reply */
+    bool is_stalled;      /* the same effect; see request_target.stalls */
+    bool may_lose_reply;  /* the reply to lost_xid is lost if it has no error */
+    int64_t opened_us;    /* when it has requested a new session; 0 if it has not */
     struct sighting sees; /* what the reply to sees_xid shows of a lingering session */
     int32_t sees_xid;
     bool event_is_late; /* the next frame of the output is an event that was recorded already */

@@ -24,6 +24,7 @@ void at_request_put_aim(struct bytes *b, const struct fault *f, const json_t *op
 {
     const char *path = FIELD(options, armed_request, path), *session = FIELD_TEXT(options, armed_request, session);
     bytes_printf(b, "the next %s", f->hits);
+    if (FIELD(options, exact_request, of_new_session)) bytes_printf(b, " of a new session");
     if (*path) bytes_printf(b, " of %s", path);
     if (*session) bytes_printf(b, " of session %s", session);
 }
@@ -31,8 +32,8 @@ void at_request_put_aim(struct bytes *b, const struct fault *f, const json_t *op
 /* The control message `lose`; see server/faults/request/at_request.c. */
 struct lose_message {
     const char *fault;
-    json_t *path, *session;
-    int64_t op;
+    json_t *path, *session, *kinds;
+    int64_t op, of_new_session, needs_success, stalls;
 };
 
 void at_request_aim(json_t *message, const struct fault *f, const json_t *options)
@@ -42,6 +43,12 @@ void at_request_aim(json_t *message, const struct fault *f, const json_t *option
     FIELD_SET(message, lose_message, path, text_hex_json(FIELD(options, armed_request, path)));
     FIELD_SET(message, lose_message, session, text_hex_json(FIELD_TEXT(options, armed_request, session)));
     FIELD_SET(message, lose_message, op, FIELD(options, armed_request, op));
+    if (!FIELD_HAS(options, exact_request, kinds)) return;
+
+    FIELDS_SET(message, lose_message, (kinds, text_hex_json(FIELD(options, exact_request, kinds))),
+               (of_new_session, (int64_t)FIELD(options, exact_request, of_new_session)),
+               (needs_success, (int64_t)FIELD(options, exact_request, needs_success)),
+               (stalls, (int64_t)FIELD(options, exact_request, stalls)));
 }
 
 void at_request_store(json_t *faults, const json_t *request)

@@ -26,6 +26,13 @@ extern const struct option_row at_request_params[];
     .not_in_apache =                                                                                                   \
         "only zkserver can inject a fault at a single request; use `drop-clients`, which works with any server"
 
+/* Further fields of a request that waits, for which the command line has no options. server/faults/request/requests.h
+ * describes them. The field `sessions` of the result contains the affected session. */
+struct exact_request {
+    const char *kinds; /* lines of request_kind_put() */
+    bool of_new_session, needs_success, stalls;
+};
+
 /* The request has the field "op", the number of the operation. The server repeats it when the fault is triggered. */
 void at_request_store(json_t *faults, const json_t *request);
 void at_request_describe(json_t *lines, const json_t *faults);

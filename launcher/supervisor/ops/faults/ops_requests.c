@@ -185,6 +185,8 @@ void at_request_take_answer(struct supervisor *s, const json_t *answer)
         if (o->serial != op || o->verb != &op_at_request || aiming(o)->is_hit) continue;
         aiming(o)->is_hit = true;
         o->note = xasprintf("the fault affected %s on zoo%" PRId64, lost, sid);
+        if (FIELD_HAS(o->request, exact_request, kinds))
+            FIELD_SET(o->fields, result_line, sessions, json_pack("[s]", FIELD_TEXT(answer, TRACE_ANSWER, session)));
     }
 }
 
