@@ -26,7 +26,7 @@
 
 static long limit_ms = 30000; /* 0: no limit */
 static bool has_limit;        /* --timeout is given */
-static struct condition_options options;
+static struct condition_options options = {.is_awaited = true};
 
 /* --- conditions of `assert` --- */
 
@@ -36,12 +36,15 @@ static int repeat_check(struct condition *w, struct globals *g, long timeout_ms,
 {
     enum { FIRST_US = 2000, LONGEST_US = 50000 };
     int64_t until_us = timeout_ms ? clock_us() + timeout_ms * US_PER_MS : INT64_MAX;
+    const int64_t default_us = until_us;
     struct failure_lookout lookout = {0};
     for (int64_t pause_us = FIRST_US;; pause_us = pause_us * 2 < LONGEST_US ? pause_us * 2 : LONGEST_US) {
         char *reason = NULL;
         int exit = condition_check(w, g, until_us, a, &reason);
         if (exit == EXIT_DONE && a->holds) return exit;
         if (exit == EXIT_DONE) reason = assertion_failure(a);
+        int64_t extended_us = has_limit ? 0 : default_us + (a->former_owner_ms * US_PER_MS);
+        if (extended_us > until_us) until_us = extended_us;
         bool is_final = a->is_final;
         assertion_free(a);
         int64_t left_us = until_us - clock_us();
@@ -382,12 +385,17 @@ const struct command cmd_wait = {
              "\n"
              "`wait services` judges all services, or only service:NAME. An exit fails if its status is not 0, if a "
              "signal caused it, or if a fault had disconnected the service. An exit that a command has caused does not "
-             "fail. Each session that a fault has cut must be back within 30 s, the session timeout if that is longer, "
-             "or --timeout. A new session can replace it. The wait then watches for exits for one more second, and "
+             "fail. Each session that a fault has cut must be back within --timeout. The default is the longest of "
+             "30 s, the session timeout, and twice the last outage up to 2 minutes. A new session can replace it. "
+             "While the old process exists, the new session must be its own. If the lost session had an ephemeral "
+             "znode or a watch, a closed session counts only if it had one too, or if its process has exited. The wait then watches for exits for one more second, and "
              "repeats the --check until it succeeds. It waits for the end of a --for, and until the servers have detected a fault. "
              "It heals nothing. If the service is paused, "
              "or if no server accepts it, only its exits count, with a warning. If the processes of sessions are "
              "unknown, as with Apache ZooKeeper or on macOS, only statuses and signals count.\n"
+             "\n"
+             "After a new start of a service, `wait znode` does not accept a znode of a disconnected session of its "
+             "earlier process. The default limit then grows by that session's timeout.\n"
              "\n"
              "Examples\n"
              "  pseudo-cluster wait serving\n"

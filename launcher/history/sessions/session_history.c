@@ -46,6 +46,7 @@ static void take_counts(const struct session_history *h, struct session_trail *t
     trail->received_us = released.n > 0 ? released.items->number : trail->opened_us;
     trail->is_own = usage_list_of(&h->counts->own, trail->session).n > 0;
     trail->has_request = usage_list_of(&h->counts->requests, trail->session).n > 0;
+    trail->is_stateful = usage_list_of(&h->counts->stateful, trail->session).n > 0;
     trail->is_withheld = usage_list_of(&h->counts->withheld, trail->session).n > 0;
     trail->process = map_get(&h->processes, (uint64_t)trail->session);
     find_service(h, trail);

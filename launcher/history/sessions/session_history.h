@@ -67,6 +67,7 @@ struct session_trail {
     int64_t received_us;              /* when the server sent the reply that opened it */
     bool is_own;                      /* it belongs to the launcher */
     bool has_request;
+    bool is_stateful; /* it has had an ephemeral znode or a watch outside /zookeeper */
     bool is_withheld; /* its client has not received it */
 
     struct list link; /* private */

@@ -5,6 +5,7 @@
 
 #include "base/text/typed.h"
 #include "launcher/protocol/services.h"
+#include "launcher/testing/clients/crashed_clients.h"
 
 /* A keeper reports the exit of a service at most this long after its socket has closed, except on a busy machine. */
 enum { REPORT_US = 1000 * US_PER_MS };
@@ -67,8 +68,13 @@ enum own_exit own_exit_of(const struct away_clients *away, const struct away_cli
 
     /* The process is a child of a service that still runs, or the report of the exit is on its way. */
     if (!run.exit) {
-        bool may_be_reported = client->pid == FIELD(service, status_service, pid) || !client->lost_us ||
-                               away->at_us - client->lost_us < REPORT_US;
+        /* No event shows that a test has killed a child. A fault that was armed before the start can cut it. */
+        bool is_child = client->pid != FIELD(service, status_service, pid);
+        bool has_met_fault = has_fault(in, log, run.started_us, client->lost_us ? client->lost_us : INT64_MAX) ||
+                             (client->lost_us && client_was_cut(away, client));
+        if (is_child && !has_met_fault) return OWN_EXIT_NONE;
+
+        bool may_be_reported = !is_child || !client->lost_us || away->at_us - client->lost_us < REPORT_US;
         return may_be_reported && FIELD(service, status_service, restart) ? OWN_EXIT_NONE : OWN_EXIT_OTHER;
     }
     if (FIELD(run.exit, TRACE_SERVICE, restarts)) return OWN_EXIT_NONE;

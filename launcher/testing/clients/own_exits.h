@@ -7,7 +7,7 @@
 #include "launcher/testing/clients/away_clients.h"
 
 enum own_exit {
-    OWN_EXIT_NONE,  /* a command may have ended the process, or --restart replaces it */
+    OWN_EXIT_NONE,  /* a command or the test may have ended the process, or --restart replaces it */
     OWN_EXIT_EARLY, /* the service has exited with 0, and no fault has begun since its start */
     OWN_EXIT_OTHER
 };

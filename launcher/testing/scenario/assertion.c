@@ -21,6 +21,7 @@
 #include "launcher/terminal/talk.h"
 #include "launcher/testing/clients/client_wait.h"
 #include "launcher/testing/clients/crashed_clients.h"
+#include "launcher/testing/clients/former_owner.h"
 #include "launcher/testing/past/always.h"
 #include "launcher/testing/past/expirations.h"
 #include "launcher/testing/past/unlocked_writes.h"
@@ -455,6 +456,11 @@ static int check_znode(struct globals *g, struct condition *w, const struct clus
     const struct znode_value *znode = znode_read(&w->znode, g, cluster, w->of, needs, w->until_us, why);
     if (!znode) return EXIT_FAILED;
     judge_znode(w, a, znode);
+
+    if (a->holds && w->id == CONDITION_ZNODE && w->options.is_awaited) {
+        a->hint = former_owner_text(g, cluster, znode->owner, &a->former_owner_ms);
+        a->holds = !a->hint;
+    }
     return EXIT_DONE;
 }
 

@@ -20,6 +20,7 @@ struct condition;
 struct condition_options {
     bool value_is_file; /* the value names a file that contains the data of a znode */
     bool needs_exact;   /* a range is unknown, even if each number in it gives the same result */
+    bool is_awaited;    /* `znode` is false for a znode of an earlier process of a service (clients/former_owner.h) */
 };
 
 /* The row of the option --file. */
@@ -52,6 +53,7 @@ struct assertion {
     char *expected, *actual; /* the parts of long data that differ, or NULL */
     char *story;             /* the sentences about the transaction that has made the condition false, or NULL */
     json_t *violation;       /* the same for --json */
+    int64_t former_owner_ms; /* with is_awaited: the session timeout of such an owner, or 0 */
     bool is_past;            /* `is` is an earlier value */
     bool is_final;           /* the condition is false, and cannot become true */
 };

@@ -46,6 +46,10 @@ static void find_faults(struct service_evidence *e)
         if (incident->run != &log->runs[log->n_runs - 1]) continue;
 
         e->changed_us = incident->marks[MARK_WRITTEN] ? incident->marks[MARK_WRITTEN] : incident->at_us;
+        if (incident_outage_us(incident) > 0) {
+            e->outage_us = incident_outage_us(incident);
+            e->outage_end_us = log->outages[incident->first_outage + incident->n_outages - 1].until_us;
+        }
         if (incident_is_fault(incident))
             e->faults.all[e->faults.n++] =
                 (struct test_fault){incident->at_us, fault_name(incident, log), is_detected(incident)};
@@ -101,6 +105,18 @@ static bool is_used(const struct away_clients *away, const struct session_trail 
 {
     bool is_kept = !trail->last.disconnected_us && !trail->closed_us && !trail->expired_us && !trail->is_withheld;
     return trail->has_request || is_kept || map_get(&away->replacements, (uint64_t)trail->session);
+}
+
+/* Returns true if a session has no connection, although its process exists. known: pid -> whether it exists, so that
+ * thousands of brief sessions need one system call. */
+static bool is_given_up(const struct away_clients *away, const struct session_trail *trail, struct map *known)
+{
+    static bool answers[] = {false, true};
+    if (!trail->process || session_is_connected(trail)) return false;
+
+    uint64_t pid = (uint64_t)trail->process->number;
+    if (!map_get(known, pid)) map_put(known, pid, &answers[!request_counts_has_exited(&away->counts, trail->process)]);
+    return *(const bool *)map_get(known, pid);
 }
 
 /* An expiry, a reset, a signal and the end of serving are recorded before the client can react. If the client has
@@ -161,7 +177,7 @@ static void find_sessions(struct service_facts *facts, struct service_evidence *
     selected_clients_find(&selected, word, &away->sessions, &away->counts);
     away_clients_find(away, word);
 
-    struct map by_id = {0}, newest = {0};
+    struct map by_id = {0}, newest = {0}, existing = {0};
     struct service_session *all = xcalloc(away->trails.n + 1, sizeof *all);
     size_t n = 0;
     bool has_unknown = false;
@@ -177,10 +193,13 @@ static void find_sessions(struct service_facts *facts, struct service_evidence *
 
         all[n] = (struct service_session){.id = trail->session,
                                           .timeout_ms = trail->timeout_ms,
+                                          .pid = process ? process->number : 0,
                                           .opened_us = trail->opened_us,
                                           .connected_us = trail->last.connected_us,
                                           .is_alive = is_alive(&away->sessions, trail),
-                                          .is_used = is_used(away, trail)};
+                                          .is_used = is_used(away, trail),
+                                          .is_stateful = trail->is_stateful,
+                                          .is_given_up = is_given_up(away, trail, &existing)};
         if (process) map_put(&newest, (uint64_t)process->number, &all[n]);
         map_put(&by_id, (uint64_t)trail->session, &all[n++]);
     }
@@ -211,6 +230,7 @@ static void find_sessions(struct service_facts *facts, struct service_evidence *
     facts->knows_processes = n > 0 || !has_unknown;
     map_free(&by_id);
     map_free(&newest);
+    map_free(&existing);
     selected_clients_free(&selected);
     free(pid);
 }
@@ -265,6 +285,8 @@ struct service_facts service_evidence_of(struct service_evidence *e, const json_
         .access = access_for_new_session(&away->status, FIELD(away->log.flushed, result_line, endings)),
         .has_blocked_process = FIELD(service, status_service, can_check) && has_blocked_process(away, service),
         .lacks_evidence = e->problem != NULL,
+        .lacks_leader = away->status.leader == NO_SERVER,
+        .outage_us = e->outage_end_us > FIELD(service, status_service, spawned_us) ? e->outage_us : 0,
         .has_disconnected = away->sessions.disconnected.n > 0,
         .reset_us = away->sessions.origin_us,
         .changed_us = e->changed_us};
