@@ -101,9 +101,23 @@ static struct tls_context *context_new(const struct conf *c, char **why)
     return context;
 }
 
+static bool has_only_tls(const struct conf *c)
+{
+    return !c->serves_plain && c->serves_secure;
+}
+
+int status_closed_port(const struct conf *c)
+{
+    const bool secure = has_only_tls(c);
+    const int port = secure ? c->secure_port : c->client_port;
+    const int fd = port ? connect_to(secure ? c->secure_address : c->client_address, port) : -1;
+    if (fd >= 0) close(fd);
+    return fd >= 0 ? 0 : port;
+}
+
 int status_show(const struct conf *c)
 {
-    bool secure = !c->serves_plain && c->serves_secure;
+    bool secure = has_only_tls(c);
     const char *host = secure ? c->secure_address : c->client_address;
     int port = secure ? c->secure_port : c->client_port;
     char answer[ANSWER_MOST] = "", *why = NULL;

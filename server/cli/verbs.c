@@ -114,6 +114,29 @@ static int await_ready(int fd, pid_t child)
     return WEXITSTATUS(status);
 }
 
+/* Reports the process that has the pid file. It can be the server of another configuration, such as a copy of this one.
+ */
+static void report_holder(struct conf *c, pid_t holder)
+{
+    conf_take_myid(c, NULL); /* the server's own line can contain the client port */
+    const int port = status_closed_port(c);
+    if (!port) {
+        printf("already running as process %ld.\n", (long)holder);
+        return;
+    }
+
+    printf("FAILED TO START\n");
+    fflush(stdout);
+    const char *variable = getenv(PIDFILE_VARIABLE);
+    const bool has_variable = variable && *variable;
+    const char *key = has_variable ? PIDFILE_VARIABLE : "dataDir";
+    screen_print(stderr,
+                 "process %ld already uses the %s %s, but does not listen on the client port %d of %s. If it runs "
+                 "with another file, give each server its own %s. Otherwise it is still starting, or needs a restart "
+                 "for the new port\n",
+                 (long)holder, key, has_variable ? variable : c->data_dir, port, c->path, key);
+}
+
 static int start(struct conf *c)
 {
     char *pid_path = pidfile_path(c->data_dir), *why = NULL;
@@ -124,7 +147,7 @@ static int start(struct conf *c)
     printf("Starting zookeeper ... ");
     fflush(stdout);
     if (holder != 0) {
-        printf("already running as process %ld.\n", (long)holder);
+        report_holder(c, holder);
     } else if (conf_take_myid(c, &why) != 0) {
         printf("FAILED TO START\n");
         screen_print(stderr, "%s\n", why);

@@ -31,6 +31,8 @@ int verb_import(const char *path, bool no_logs);
 
 /* Prints the port and the mode of the server. Returns an exit code; EXIT_FINISHED if the server has answered. */
 int status_show(const struct conf *c);
+/* Returns the client port of the configuration if it accepts no connection. Returns 0 if it does, or is not fixed. */
+int status_closed_port(const struct conf *c);
 
 /* --- the variables of the container image `zookeeper` (container.c) --- */
 

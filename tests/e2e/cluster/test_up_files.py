@@ -201,6 +201,15 @@ class Choice(Case):
         self.assertEqual(status, 1, err)
         self.assertRegex(err, pattern)
 
+    def test_a_file_without_its_own_line(self):
+        self.layout()
+        self.write("conf/zoo2.cfg", self.conf(2).replace("server.2", "#"))
+        self.refused("conf/zoo2.cfg has no line server.2", "up", "conf", "--dry-run")
+        self.write("d2/myid", "2\n")
+        self.refused("d2/myid contains 2, but conf/zoo2.cfg has no line server.2", "up", "conf", "--dry-run")
+        self.write("conf/zoo2.cfg", self.conf(2).replace("server.2", "#").replace("server.3", "#"))
+        self.refused("d2/myid contains 2, but conf/zoo2.cfg has no line server.2", "up", "conf", "--dry-run")
+
     def test_files_that_are_no_ensemble(self):
         self.layout()
         self.refused("zoo1.cfg lists server.3", "up", "conf/zoo1.cfg", "conf/zoo2.cfg")

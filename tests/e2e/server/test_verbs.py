@@ -31,6 +31,12 @@ class Verbs(Case):
         self.assertNotEqual(status, 0)
         self.assertIn("already running as process %d" % pid, out + err)
 
+        with open(m.cfg) as original, open(m.cfg + ".copy", "w") as copy:
+            copy.write(original.read() + "clientPort=%d\n" % ports.take())
+        status, out, err = zkserver("start", copy.name)
+        self.assertEqual((status, "already running" in out), (1, False))
+        self.assertIn("process %d already uses the dataDir" % pid, err)
+
         status, out, err = zkserver("stop", m.cfg)
         self.assertEqual(status, 0, err)
         self.assertIn("STOPPED", out)

@@ -176,24 +176,29 @@ static const char *plain_host(const char *host)
     return strcmp(host, "localhost") == 0 ? "127.0.0.1" : reachable_host(host);
 }
 
-static bool uses_port(const struct member *m, struct member_port port)
+/* Returns the name under which the member uses this port, or NULL. */
+static const char *use_of_port(const struct member *m, struct member_port port)
 {
     for (size_t i = 0; i < MEMBER_PORTS && port.number; i++) {
         struct member_port own = port_of(m, i);
         if (own.number != port.number) continue;
-        if (address_is_wildcard(own.host) || address_is_wildcard(port.host)) return true;
-        if (strcmp(plain_host(own.host), plain_host(port.host)) == 0) return true;
+        if (address_is_wildcard(own.host) || address_is_wildcard(port.host)) return own.name;
+        if (strcmp(plain_host(own.host), plain_host(port.host)) == 0) return own.name;
     }
-    return false;
+    return NULL;
 }
 
 bool plan_check_own_ports(const struct member *m, const struct member *other, struct failure *f)
 {
     for (size_t i = 0; i < MEMBER_PORTS; i++) {
         struct member_port port = port_of(m, i);
-        if (uses_port(other, port))
+        const char *use = use_of_port(other, port);
+        if (!use) continue;
+        if (strcmp(use, port.name) == 0)
             return failure_set(f, EXIT_FAILED, "%s: zoo%d has the same %s %u (%s); " SHARING_ADVICE, member_source(m),
                                other->id, port.name, port.number, member_source(other));
+        return failure_set(f, EXIT_FAILED, "%s: the %s %u is the %s of zoo%d (%s); " SHARING_ADVICE, member_source(m),
+                           port.name, port.number, use, other->id, member_source(other));
     }
     return true;
 }
@@ -203,9 +208,14 @@ bool plan_check_own_folders(const struct member *m, const struct disk *d, const 
 {
     bool shares_data = disk_has_folder(others, &d->data);
     if (!shares_data && !disk_has_folder(others, &d->log)) return true;
+
+    const char *key = shares_data ? "dataDir" : "dataLogDir", *path = shares_data ? m->data_dir : m->log_dir;
+    const char *others_key = shares_data ? "dataLogDir" : "dataDir";
+    if (!disk_folder_equal(shares_data ? &d->data : &d->log, shares_data ? &others->data : &others->log))
+        return failure_set(f, EXIT_FAILED, "%s: the %s %s is the %s of zoo%d (%s); " SHARING_ADVICE, member_source(m),
+                           key, path, others_key, other->id, member_source(other));
     return failure_set(f, EXIT_FAILED, "%s: zoo%d has the same %s %s (%s); " SHARING_ADVICE, member_source(m),
-                       other->id, shares_data ? "dataDir" : "dataLogDir", shares_data ? m->data_dir : m->log_dir,
-                       member_source(other));
+                       other->id, key, path, member_source(other));
 }
 
 /* Compares a member with those before it. */

@@ -210,6 +210,24 @@ static bool assign_ids(struct conf_choice *w, enum id_source source, struct fail
     return true;
 }
 
+/* Fails with the reason why this file has received no id. id: a server without a file. */
+static bool refuse_without_id(const struct conf_choice *w, const struct member_file *file, int id, struct failure *f)
+{
+    const struct conf *conf = &file->conf;
+    const long myid = read_myid(w->cluster, file);
+    if (myid >= 0 && !membership_find(&conf->membership, myid))
+        return failure_set(f, EXIT_FAILED,
+                           "%s/myid contains %ld, but %s has no line server.%ld; add that line, or correct the id",
+                           conf->data_dir, myid, conf->list, myid);
+    if (conf_last_number(conf->path) == id && !membership_find(&conf->membership, id))
+        return failure_set(f, EXIT_FAILED, "%s has no line server.%d; each file must also list its own server",
+                           conf->list, id);
+    return failure_set(f, EXIT_FAILED,
+                       "%s: the id of this server is unknown, and server.%d has no file; each server needs its own "
+                       "file, and its id in %s/myid",
+                       conf->path, id, conf->data_dir);
+}
+
 /* Fails with the reason why no file describes a server that `conf` lists. */
 static bool refuse_missing(const struct conf_choice *w, const struct conf *conf, int id, struct failure *f)
 {
@@ -228,12 +246,14 @@ static bool refuse_missing(const struct conf_choice *w, const struct conf *conf,
 
     if (!check_all_valid(w->found, id, f)) return false;
 
-    for (const struct member_file *file = w->files; file < w->files + w->n; file++)
-        if (file->id == NO_SERVER && !file->conf.core.standalone)
-            return failure_set(f, EXIT_FAILED,
-                               "%s: the id of this server is unknown, and server.%d has no file; each server needs its "
-                               "own file, and its id in %s/myid",
-                               file->conf.path, id, file->conf.data_dir);
+    /* A template has no id either, so a file with the evidence of this id comes first. */
+    const struct member_file *unassigned = NULL;
+    for (const struct member_file *file = w->files; file < w->files + w->n; file++) {
+        if (file->id != NO_SERVER) continue;
+        const bool has_evidence = read_myid(w->cluster, file) == id || conf_last_number(file->conf.path) == id;
+        if (has_evidence || (!unassigned && !file->conf.core.standalone)) unassigned = file;
+    }
+    if (unassigned) return refuse_without_id(w, unassigned, id, f);
     return failure_set(
         f, EXIT_FAILED,
         "%s lists server.%d, but no file describes that server; give `up` one file for each server. " TWIN_ADVICE,

@@ -36,7 +36,7 @@ static struct disk_folder locate(const struct member *m, const char *path)
     return folder;
 }
 
-static bool disk_folder_equal(const struct disk_folder *a, const struct disk_folder *b)
+bool disk_folder_equal(const struct disk_folder *a, const struct disk_folder *b)
 {
     if (strcmp(a->name, b->name) == 0) return true;
     return a->inode != 0 && a->inode == b->inode && a->device == b->device;
