@@ -9,6 +9,7 @@ import dataclasses
 import itertools
 import random
 import tempfile
+from typing import Callable
 
 import wire
 from ensemble import wait_for
@@ -174,13 +175,17 @@ def play(cluster: Cluster, rnd: random.Random) -> Outcome:
     return Outcome(", ".join(cluster.story), lost)
 
 
-def run(seed: int) -> Outcome:
-    """Raises AssertionError if a check fails."""
+def run_in_cluster(trial: Callable[[Cluster, random.Random], Outcome], seed: int) -> Outcome:
     with tempfile.TemporaryDirectory(prefix="pseudo-cluster-target-") as folder:
         cluster = Cluster(folder)
         try:
-            return play(cluster, random.Random(seed))
+            return trial(cluster, random.Random(seed))
         finally:
             if cluster.client:
                 cluster.client[0].sock.close()
             cluster.run("down")
+
+
+def run(seed: int) -> Outcome:
+    """Raises AssertionError if a check fails."""
+    return run_in_cluster(play, seed)

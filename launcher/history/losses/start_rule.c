@@ -212,3 +212,23 @@ struct start_decision start_decide(const struct start_scene *scene, member_set w
     decision.start = wanted & ~(decision.defer | decision.refuse);
     return decision;
 }
+
+static bool refuses_after_stop(const struct start_scene *scene, member_set wanted, member_set stopped)
+{
+    struct start_scene after = *scene;
+    after.running &= ~stopped;
+    return start_decide(&after, wanted | stopped, START_KEEP_DATA).refuse != 0;
+}
+
+member_set start_find_rivals(const struct start_scene *scene, member_set wanted)
+{
+    const struct start_decision decision = start_decide(scene, wanted, START_KEEP_DATA);
+    member_set rivals = scene->running & scene->voters & ~decision.complete;
+    if (!decision.refuse || refuses_after_stop(scene, wanted, rivals)) return 0;
+
+    /* Each server whose stop is not needed keeps running. */
+    members_each(i, rivals) {
+        if (!refuses_after_stop(scene, wanted, rivals & ~member_bit(i))) rivals &= ~member_bit(i);
+    }
+    return rivals;
+}

@@ -37,4 +37,9 @@ struct start_decision {
 /* wanted: the servers to start or resume. They are not running or loading. */
 struct start_decision start_decide(const struct start_scene *scene, member_set wanted, enum start_policy policy);
 
+/* Returns running voters without the newest data that keep the wanted servers from starting. If they stop, and are then
+ * wanted together with these servers, START_KEEP_DATA refuses none. Returns 0 if no server is refused, or if no such
+ * stop helps. */
+member_set start_find_rivals(const struct start_scene *scene, member_set wanted);
+
 #endif

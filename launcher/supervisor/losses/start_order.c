@@ -12,6 +12,7 @@
 #include "launcher/supervisor/process/starts.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
+#include "wire/proto.h"
 
 /* --- sets of servers --- */
 
@@ -122,6 +123,22 @@ struct start_preview start_order_preview(struct supervisor *s, struct start_requ
     start_order_read(s, lifecycle_needs_ends(&s->lifecycle, &e, request->start | request->resume));
     request->disks = DISKS_JUST_READ;
     return lifecycle_preview(&s->lifecycle, &e, request);
+}
+
+struct start_scene start_order_after_plan(struct supervisor *s, const struct recovery_plan *plan, member_set wanted)
+{
+    const struct ensemble_facts ensemble = start_order_ensemble(s);
+    struct start_scene scene = lifecycle_scene(&s->lifecycle, &ensemble, wanted);
+    read_disks(s, scene.ends);
+
+    for (size_t i = 0; i < s->n; i++) {
+        if (contains(plan->rebuilt, i))
+            scene.ends[i] = (struct history_end){0};
+        else if (contains(recovery_plan_changes(plan), i))
+            scene.ends[i] = (struct history_end){.epoch = zxid_epoch(plan->zxid), .zxid = plan->zxid};
+    }
+    scene.acknowledged = recovery_acknowledged(s->lineage, scene.quorum, scene.ends, 0);
+    return scene;
 }
 
 /* --- notices and advice --- */

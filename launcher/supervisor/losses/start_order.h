@@ -18,6 +18,10 @@ void start_order_read(struct supervisor *s, bool with_ends);
  * request does not read the disks again. */
 struct start_preview start_order_preview(struct supervisor *s, struct start_request *request);
 
+/* Returns the ensemble as it will be after the steps of a plan without a leader, just before the wanted servers start.
+ */
+struct start_scene start_order_after_plan(struct supervisor *s, const struct recovery_plan *plan, member_set wanted);
+
 /* Implements the hook `execute` (process/hooks.h). */
 void start_order_execute(struct supervisor *s, const struct lifecycle_output *out);
 

@@ -12,6 +12,7 @@
 #include "launcher/supervisor/losses/losses.h"
 #include "launcher/supervisor/losses/recovery.h"
 #include "launcher/supervisor/losses/recovery_steps.h"
+#include "launcher/supervisor/losses/start_order.h"
 #include "launcher/supervisor/ops/damaged_servers.h"
 #include "launcher/supervisor/ops/op_jobs.h"
 #include "launcher/supervisor/ops/ops_inject.h"
@@ -197,6 +198,20 @@ static bool lacks_consent(const struct op *o)
     return r->plan.lost > 0 && !has_consent(r) && !disks_begin_new_history(o->supervisor);
 }
 
+/* The links that `heal TARGET` leaves cut can give an emptied server a quorum with voters that lag. Sets *rivals to the
+ * voters that must restart with it, so that they wait for the leader. Returns false if it could not start anyway.
+ * needed: the servers that the steps of the plan stop. */
+static bool can_start_emptied(const struct op *o, member_set needed, member_set *rivals)
+{
+    struct supervisor *s = o->supervisor;
+    const struct recovering *r = recovering(o);
+    const member_set wanted = needed | (op_target_set(o) & ~servers_where(s, is_up) & ~servers_where(s, is_loading));
+    const struct start_scene scene = start_order_after_plan(s, &r->plan, wanted);
+
+    *rivals = start_find_rivals(&scene, wanted);
+    return *rivals || !(start_decide(&scene, wanted, START_KEEP_DATA).refuse & r->plan.rebuilt);
+}
+
 /* Returns false if the operation must wait, and decide again afterwards. */
 static bool carry_out(struct op *o, const json_t *described)
 {
@@ -223,8 +238,17 @@ static bool carry_out(struct op *o, const json_t *described)
     plan->raised &= used | op_target_set(o) | servers_where(s, has_process);
     if (!used && disks_begin_new_history(s)) plan->raised = plan->repeats_zxids = 0;
 
-    const member_set needed = used | plan->raised;
+    /* A command that has stopped servers must continue, because only its job starts them again. */
+    member_set rivals = 0;
+    const bool may_be_refused = r->named && !is_led && plan->rebuilt;
+    if (may_be_refused && !can_start_emptied(o, used | plan->raised, &rivals) && !r->stopped) {
+        refuse(o);
+        return true;
+    }
+
+    const member_set needed = used | plan->raised | rivals;
     if (!op_claim(o, needed | op_target_set(o), SCOPE_SERVERS)) return false;
+    r->stopped |= rivals;
     for (size_t i = 0; i < s->n; i++) o->target[i] |= (needed & member_bit((int)i)) != 0;
     const member_set running = needed & servers_where(s, has_process);
     if (running) {

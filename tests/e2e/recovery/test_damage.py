@@ -8,6 +8,7 @@ from pathlib import Path
 
 import advice
 import harness
+import lagging_trial
 import launcher_case
 import recovery_trial
 import target_trial
@@ -374,6 +375,31 @@ class Plan(Case):
     def test_random_repairs_with_a_target(self):
         for seed in range(3):
             target_trial.run(seed)
+
+    @harness.slow
+    def test_random_repairs_with_lagging_voters(self):
+        for seed in range(4):
+            lagging_trial.run(seed)
+
+    def damage_beside_a_lagging_voter(self):
+        self.start("3", "--fast", "--tick", "100ms")
+        self.do("assert leader = zoo3", "partition 2 / 1,3", "cli --server 3 create /paid 100")
+        self.pc(self.c, "damage", "1", "log")
+        self.do("wait leader = none")
+
+    def test_a_lagging_voter_restarts_with_the_target(self):
+        self.damage_beside_a_lagging_voter()
+        self.do("heal 1")
+        self.assertEqual(self.ok(self.c, "cli", "--server", "1", "get", "/paid").strip(), "100")
+        self.assertTrue(self.row(2)["pid"])
+
+    def test_a_target_that_cannot_start_keeps_its_files(self):
+        self.damage_beside_a_lagging_voter()
+        self.do("isolate 3")
+        failure = self.done(self.c, "heal", "1", code=1)
+        self.assertEqual(self.moved(), [])
+        self.follow(failure)
+        self.assert_whole()
 
 
 class Apache(Case):

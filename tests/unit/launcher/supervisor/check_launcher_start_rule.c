@@ -279,4 +279,19 @@ TEST(a_voter_that_is_a_quorum_alone_waits_only_until_the_data_are_loaded)
     ck_assert_uint_eq(start_decide(&scene, wanted, START_KEEP_DATA).refuse, wanted);
 }
 
+TEST(a_lagging_voter_is_a_rival_only_if_its_restart_helps)
+{
+    set_voters(3, NULL);
+    set_servers((enum disk[]){EMPTY, OLD, NEWEST}, (enum process[]){TO_START, RUNNING, RUNNING});
+    set_isolated(0);
+    ck_assert_uint_eq(start_find_rivals(&scene, wanted), 0);
+
+    scene.reaches[1] &= ~member_bit(2);
+    scene.reaches[2] &= ~member_bit(1);
+    ck_assert_uint_eq(start_find_rivals(&scene, wanted), member_bit(1));
+
+    set_isolated(member_bit(2));
+    ck_assert_uint_eq(start_find_rivals(&scene, wanted), 0);
+}
+
 UNIT("start_rule")
