@@ -16,6 +16,7 @@
 #include "base/text/utf8.h"
 #include "base/xalloc.h"
 #include "launcher/cluster/network/dial.h"
+#include "launcher/cluster/protocol_number.h"
 #include "launcher/cluster/setup/records/conf_files.h"
 #include "launcher/cluster/setup/records/modes.h"
 #include "launcher/cluster/setup/records/start_record.h"
@@ -125,14 +126,21 @@ static int locate(struct cluster *c, const struct globals *g, bool is_here, char
     return 0;
 }
 
+static int check_protocol(struct cluster *c, const struct globals *g, char **why)
+{
+    if (g->accepts_any_protocol || protocol_number_check(c, why)) return 0;
+    cluster_free(c);
+    return -1;
+}
+
 int cluster_locate(struct cluster *c, const struct globals *g, char **why)
 {
-    return locate(c, g, false, why);
+    return locate(c, g, false, why) == 0 ? check_protocol(c, g, why) : -1;
 }
 
 int cluster_locate_here(struct cluster *c, const struct globals *g, char **why)
 {
-    return locate(c, g, true, why);
+    return locate(c, g, true, why) == 0 ? check_protocol(c, g, why) : -1;
 }
 
 void cluster_put_folder(struct bytes *b, const struct cluster *c)

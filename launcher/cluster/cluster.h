@@ -65,7 +65,7 @@ struct cluster {
 
 /* Finds the folder: -C, --name, $PSEUDO_CLUSTER_DIR, the nearest parent folder with confs/zoo1.cfg or a start's notes,
  * or `default` in the user's state folder. It may not exist yet. Returns -1 with *why on failure, which the caller
- * frees. */
+ * frees. A supervisor with another protocol is a failure (protocol_number.h). */
 int cluster_locate(struct cluster *c, const struct globals *g, char **why);
 /* Does the same, but takes the current folder unless an option or the variable selects one. */
 int cluster_locate_here(struct cluster *c, const struct globals *g, char **why);

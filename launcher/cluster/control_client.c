@@ -155,6 +155,13 @@ static int connect_to(struct control *c, const struct cluster *cluster, enum con
     return 0;
 }
 
+bool control_listens(const struct cluster *cluster)
+{
+    int fd = connect_in(cluster->dir);
+    if (fd >= 0) close(fd);
+    return fd >= 0;
+}
+
 int control_open(struct control *c, const struct cluster *cluster, char **why)
 {
     enum connect_result reach;
@@ -206,20 +213,6 @@ bool control_request(struct control *c, json_t *request)
     return ok;
 }
 
-/* A command sends only requests that the supervisor of its own release has. */
-static void explain_unknown_request(const struct control *c, json_t *line)
-{
-    if (!c->call || strcmp(FIELD(line, result_line, error), CONTROL_UNKNOWN_REQUEST) != 0) return;
-
-    struct advice again = advice_new(c->call, "down");
-    advice_then(&again, c->call, "up");
-    char *text = advice_after(xstrdup("the cluster runs an older supervisor, which lacks this command; to restart the "
-                                      "cluster with its data"),
-                              again);
-    FIELD_SET(line, result_line, error, text);
-    free(text);
-}
-
 static json_t *take_line(struct control *c)
 {
     struct slice waiting = bytes_slice(&c->in);
@@ -227,10 +220,7 @@ static json_t *take_line(struct control *c)
     if (!end) return NULL;
     json_t *line = json_loadb((const char *)waiting.p, (size_t)(end - waiting.p), 0, NULL);
     bytes_consume(&c->in, (size_t)(end - waiting.p) + 1);
-    if (!line) return json_object();
-
-    explain_unknown_request(c, line);
-    return line;
+    return line ? line : json_object();
 }
 
 json_t *control_next(struct control *c, int timeout_ms, bool *timed_out)

@@ -14,8 +14,8 @@ struct control {
     struct bytes in;
 };
 
-/* The error of a supervisor for a request that it lacks. Released supervisors send this text, so it cannot change. */
-#define CONTROL_UNKNOWN_REQUEST "there is no such command"
+/* Returns true if a supervisor accepts connections for the cluster. */
+bool control_listens(const struct cluster *cluster);
 
 /* Connects to the supervisor of the cluster. Returns 0 on success. Returns EXIT_NO_CLUSTER with *why if none is
  * running, after deleting the files of a killed one. Returns EXIT_FAILED with *why if the supervisor cannot be reached:

@@ -17,6 +17,8 @@
 #include "base/crc32.h"
 #include "base/xalloc.h"
 #include "launcher/cluster/cluster.h"
+#include "launcher/cluster/protocol_number.h"
+#include "os/files/remedy.h"
 #include "os/process/home.h"
 
 enum { BACKLOG = 64 };
@@ -84,6 +86,10 @@ static bool write_path(const char *path)
 
 int control_socket_listen(char **why)
 {
+    if (!protocol_number_write())
+        return fail_with(why, "cannot write " PROTOCOL_PATH " in the cluster's folder: %s; %s", strerror(errno),
+                         file_remedy(errno));
+
     int fd = listen_at(SOCKET_PATH), error = errno;
     if (fd >= 0) return fd;
     char *path = path_elsewhere();
@@ -141,4 +147,5 @@ void control_socket_remove(void)
     if (elsewhere && strcmp(path, elsewhere) == 0) unlink(path);
     free(elsewhere);
     unlink(SOCKET_PATH);
+    unlink(PROTOCOL_PATH);
 }

@@ -8,13 +8,14 @@
 
 #include <stdbool.h>
 
-/* Creates the socket and listens. Requires the lock of the folder. Returns the descriptor, or -1 with *why. */
+/* Writes the number of the protocol, creates the socket and listens. Requires the lock of the folder. Returns the
+ * descriptor, or -1 with *why. */
 int control_socket_listen(char **why);
 /* Returns a connected descriptor, or -1 if nobody listens. */
 int control_socket_connect(void);
 /* Returns true if the socket was in the private folder, and has been deleted there. */
 bool control_socket_is_lost(void);
-/* Deletes the socket. Requires the lock of the folder. */
+/* Deletes the socket and that number. Requires the lock of the folder. */
 void control_socket_remove(void);
 
 #endif

@@ -151,6 +151,7 @@ static int show_status(const struct globals *g, const char *target)
 
 static int run_status(const struct command *self, struct globals *g, int argc, char **argv)
 {
+    g->accepts_any_protocol = true;
     int exit = EXIT_DONE;
     char *target;
     if (command_parse_target(self, g, argc, argv, &target, &exit)) exit = show_status(g, target);

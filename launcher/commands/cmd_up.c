@@ -251,6 +251,7 @@ static int start(const struct globals *g, const struct up *up)
 
 static int run_up(const struct command *self, struct globals *g, int argc, char **argv)
 {
+    g->accepts_any_protocol = true;
     int exit = EXIT_DONE;
     if (!command_parse(self, g, argc, argv, &exit)) return exit;
     exit = parse(self, argv + optind, argc - optind);

@@ -23,7 +23,6 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/attached.h"
-#include "launcher/cluster/control_client.h"
 #include "launcher/cluster/votes.h"
 #include "launcher/history/events/events.h"
 #include "launcher/history/losses/loss_text.h"
@@ -572,7 +571,7 @@ void op_begin(struct command_client *c, const json_t *request)
     const char *name = FIELD(request, any_request, cmd);
     const struct op_type *verb = verb_named(name, request);
     if (!verb) {
-        client_send(c, OBJECT(result_line, (end, name), (exit, EXIT_USAGE), (error, CONTROL_UNKNOWN_REQUEST)));
+        client_send(c, OBJECT(result_line, (end, name), (exit, EXIT_USAGE), (error, "there is no such command")));
         client_leave(c);
         return;
     }

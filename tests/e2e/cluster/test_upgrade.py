@@ -1,9 +1,9 @@
 """Tests a cluster whose programs are replaced while it runs."""
 
 import os
+import pathlib
 import re
 import shutil
-import socket
 import subprocess
 
 import harness
@@ -47,20 +47,24 @@ class Upgrade(launcher_case.Case):
             self.assertNotIn("older programs", self.sh(remedy, folder))
             self.ok(folder, "cli", "get", "/kept")
 
-    def test_a_command_that_the_supervisor_lacks(self):
-        """The socket gives the answer of a released supervisor."""
-        os.mkdir(self.folder + "/run", 0o700)
-        with socket.socket(socket.AF_UNIX) as older:
-            self.addCleanup(os.chdir, os.getcwd())
-            command = [os.path.abspath(program("pseudo-cluster")), "-C", self.folder, "snapshot"]
-            os.chdir(self.folder)  # the whole path can be too long for a socket
-            older.bind("run/control.sock")
-            older.listen()
-            older.settimeout(DEADLINE)
-            with subprocess.Popen(command, env=self.env, stderr=subprocess.PIPE, text=True) as asking, older.accept()[0] as link:
-                link.recv(4096)
-                link.sendall(b'{"end":"snapshot","exit":2,"error":"there is no such command"}\n')
-                self.assertRegex(asking.communicate(timeout=DEADLINE)[1], r"older supervisor.* down && .* up\n")
+    def test_a_supervisor_with_another_protocol(self):
+        folder = self.up(1)
+        self.ok(folder, "cli", "create", "/kept")
+        record = pathlib.Path(folder, "run", "protocol")
+        number, pid = map(int, record.read_text().split())
+
+        # A released supervisor writes no record, and may find that of a killed one.
+        for text in (f"{number + 1} {pid}\n", f"{number} {pid + 1}\n", ""):
+            record.write_text(text)
+            for words in (["status"], ["up"], ["ps"]):
+                self.ok(folder, *words)
+            for words in (["kill", "1"], ["snapshot"], ["reset"], ["cli", "delete", "/kept"], ["assert", "znode", "/kept"], ["timeline"]):
+                code, _, err = self.pc(folder, *words)
+                self.assertEqual(code, 2, words)
+                self.assertRegex(err, r"another version.* down && .* up\n")
+
+        self.sh(re.search(r"[^ ]*pseudo-cluster -C .*", err)[0], folder)
+        self.ok(folder, "cli", "get", "/kept")
 
     def test_a_reset_by_a_supervisor_with_an_older_layout(self):
         """Such a supervisor writes the log and the snapshot beside version-2."""

@@ -126,7 +126,7 @@ static const struct {
     {"run", "events.db events.db-wal events.db-shm events.db-journal hosts headless ui.json relayed"},
     {"run", "conf-files ledger working-folders reset reset.db replaced.json requests requests.# output service"},
     {"run", "failures report.html report.jsonl scenario.sh verbs.sh test.json why.txt"},
-    {"run", "clocks/ confs/ usage/"},
+    {"run", "protocol clocks/ confs/ usage/"},
     {"run/clocks", "zoo# kdc wallclock.so"},
     {"run/confs", "zoo#*.cfg zoo#*.cfg.bak zoo#*.cfg.tmp zoo#*.cfg.dynamic*"},
     {"run/usage", "#*.counts #*.uncounted #*.report #*.report.part *.mark *.mark.# awaited"},
