@@ -50,8 +50,6 @@ void fault_verdict_add(json_t *end, const struct globals *g, bool allows_missed)
     struct events_log log;
     if (FIELD(end, result_line, undisturbed)) {
         /* Most tests inject no fault, and need no event log. */
-    } else if (!FIELD_HAS(end, result_line, judged_us)) {
-        bytes_printf(&errors, "an older release has started the cluster, and has removed all faults without a verdict");
     } else if (recorded_open(g, &ensemble, &log, 0) != EXIT_DONE) {
         bytes_printf(&errors, "cannot check whether all faults were triggered");
     } else {

@@ -63,8 +63,7 @@ static struct figures figures_of(const struct connection *c, const struct sessio
     f.n_watches = c->at->state == LISTING_COMPLETE && !c->is_restoring ? (int64_t)f.watches.n : UNKNOWN;
     f.n_ephemerals = c->at->has_ephemerals ? (int64_t)f.ephemerals.n : UNKNOWN;
     usage_each(item, &f.requests) f.n_requests += item->number;
-    bool has_counts = c->at->state == LISTING_COMPLETE && !s->is_other_release;
-    if (!has_counts || !connection_is_counted(c, counts)) f.n_requests = UNKNOWN;
+    if (c->at->state != LISTING_COMPLETE || !connection_is_counted(c, counts)) f.n_requests = UNKNOWN;
     return f;
 }
 

@@ -38,10 +38,6 @@ static json_t *ask(const struct cluster *cluster, const struct committed_query *
 static enum committed_outcome outcome_of(const json_t *end, char **why)
 {
     const char *error = FIELD(end, result_line, error);
-    if (FIELD(end, result_line, exit) == EXIT_USAGE) {
-        *why = xstrdup("another release of pseudo-cluster has started the cluster; restart it with `down` and `up`");
-        return COMMITTED_UNSUPPORTED;
-    }
     if (*error) {
         *why = xstrdup(FIELD_OR(end, committed_result, missing, error));
         return COMMITTED_FAILED;

@@ -41,7 +41,7 @@ struct committed {
 
 enum committed_outcome {
     COMMITTED_READ,
-    COMMITTED_UNSUPPORTED, /* the leader is no zkserver of this cluster, or the supervisor is of another release */
+    COMMITTED_UNSUPPORTED, /* the leader is no zkserver of this cluster */
     COMMITTED_FAILED
 };
 

@@ -302,7 +302,6 @@ static int check_lost_writes(struct condition *w, const struct cluster_status *c
             "the files and answers of the servers do not prove it (docs/reference/storage.md, \"Lost writes\")";
         if (cluster->lost.is_pending)
             reason = "a disk has been emptied or replaced, and no leader has been elected since";
-        if (!cluster->lost.losses) reason = "an older release has started the cluster";
         if (cluster->attached) reason = "the ensemble is attached";
         *why = xasprintf("the condition cannot be checked, because the number of lost writes is unknown: %s", reason);
         a->is_transient = cluster->lost.is_pending;

@@ -133,12 +133,6 @@ static void doubt_for_now(struct counting *c, char *reason)
     r->is_transient = true;
 }
 
-static void doubt_release(struct counting *c)
-{
-    doubt(c, INT64_MAX,
-          xstrdup("another release of pseudo-cluster has started the cluster; restart it with `down` and `up`"));
-}
-
 static void doubt_listing(struct counting *c, const struct server_listing *l)
 {
     if (l->state != LISTING_PAUSED && l->state != LISTING_FAILED) return;
@@ -242,10 +236,6 @@ static bool has_other_servers(const struct cluster_status *status)
 
 static void count_requests(struct counting *c, struct counts_check check)
 {
-    if (check.is_other_release) {
-        doubt_release(c);
-        return;
-    }
     usage_each(item, &c->counts.requests) count_item(c, item);
 
     const struct connection *only = selected_connection(c);
@@ -306,7 +296,6 @@ static void doubt_disconnected(struct counting *c)
 static void count_watches(struct counting *c)
 {
     const struct sessions *s = &c->sessions;
-    if (s->is_other_release) doubt_release(c);
     usage_each(item, &c->counts.requests)
         if (item->type == OP_CHECK_WATCHES) map_put(&c->checked, watch_key(item), c);
     usage_each(item, &s->watches)

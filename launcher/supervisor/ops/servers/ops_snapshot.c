@@ -116,10 +116,6 @@ static void take_answer(struct op *o, const json_t *answer)
         struct snapshot_target *t = target_of(o, v);
         if (t->phase != SNAPSHOT_REQUESTED || t->message != FIELD(answer, TRACE_ANSWER, id)) continue;
 
-        /* An older zkserver rejects the message. */
-        const char *error = FIELD(answer, TRACE_ANSWER, error);
-        if (*error && !o->error) o->error = xasprintf("zoo%d cannot write a snapshot: %s", v->member->id, error);
-
         t->phase = FIELD_HAS(answer, snapshot_answer, zxid) ? SNAPSHOT_WRITING : SNAPSHOT_DUE;
         t->zxid = FIELD(answer, snapshot_answer, zxid);
         t->znodes = FIELD(answer, snapshot_answer, znodes);
