@@ -54,6 +54,7 @@ struct status_service {
     bool replaced;              /* a later service has its name */
     bool can_check;             /* it has a check, and its keeper still accepts orders */
     bool was_forced;            /* the last `stop` or `restart` has needed SIGKILL */
+    bool drilled;               /* `drill` has started it, and not `spawn` */
 };
 /* Removes the fields that the status does not have. */
 void service_drop_private_fields(json_t *service);

@@ -317,6 +317,7 @@ json_t *service_json(const struct service *service)
                          (restart, FIELD(service->request, keep_request, restart)),
                          (ready, FIELD_OR(service->request, keep_request, ready, NULL)));
     free(log);
+    if (FIELD(service->request, keep_request, drilled)) FIELD_SET(row, status_service, drilled, true);
     if (FIELD(service->request, keep_request, checker)) FIELD_SET(row, status_service, checker, service->checker_pid);
 
     const json_t *last = last_event(service);

@@ -458,7 +458,7 @@ static void register_service(struct keeper *k)
 
     json_t *request = OBJECT(keep_request, (cmd, "keep"), (timeout_ms, 0), (name, spec->name), (pid, getpid()),
                              (pid_space, sandbox_pid_space()), (ready, spec->ready), (lazy, spec->is_lazy),
-                             (restart, spec->restarts));
+                             (restart, spec->restarts), (drilled, spec->is_drilled));
     FIELD_SET(request, any_request, test, getenv("PSEUDO_CLUSTER_TEST"));
     if (spec->check) FIELD_SET(request, keep_request, checker, k->checker.pid);
 

@@ -20,6 +20,7 @@ struct service_spec {
     const char *ready;       /* the value of --ready, or NULL */
     const char *check;       /* the shell command of --check, or NULL */
     bool is_lazy, restarts;
+    bool is_drilled;  /* `drill` starts it, with PYTHONUNBUFFERED */
     bool keeps_stdin; /* its standard input is an empty pipe that stays open, and not /dev/null */
 };
 

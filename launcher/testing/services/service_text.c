@@ -13,7 +13,7 @@
 #include "os/files/text.h"
 
 #define BEFORE_OUTPUT  " Its output ends with:"
-#define WITHOUT_OUTPUT " No output has arrived. It may be buffered" PYTHON_BUFFER_ADVICE "."
+#define WITHOUT_OUTPUT " No output has arrived. It may be buffered"
 
 /* Each line of the output gets a prefix, so that no reader takes it for a message of pseudo-cluster. */
 void service_put_output(struct bytes *b, const json_t *service, const json_t *exit)
@@ -21,6 +21,7 @@ void service_put_output(struct bytes *b, const json_t *service, const json_t *ex
     char *output = FIELD_HAS(exit, TRACE_SERVICE, output) ? xstrdup(FIELD(exit, TRACE_SERVICE, output))
                                                           : service_log_read_end(FIELD(service, status_service, log));
     bytes_printf(b, *output ? BEFORE_OUTPUT : WITHOUT_OUTPUT);
+    if (!*output) bytes_printf(b, FIELD(service, status_service, drilled) ? "." : ": for Python, set PYTHONUNBUFFERED=1.");
     for (struct slice rest = slice_str(output), line; text_line(&rest, &line);)
         bytes_printf(b, "\n  | %.*s", SLICE_ARG(line));
     free(output);
@@ -35,6 +36,18 @@ void service_put_headline(struct bytes *b, const char *message)
     bytes_put(b, message, len);
 }
 
+void service_put_brief(struct bytes *b, const char *message)
+{
+    static const char timeout[] = "timeout: ";
+    service_put_headline(b, message + (strncmp(message, timeout, strlen(timeout)) ? 0 : strlen(timeout)));
+    if (b->len > 0 && b->data[b->len - 1] == '.') b->len--;
+}
+
+const char *service_advice_verb(const json_t *service)
+{
+    return FIELD(service, status_service, drilled) ? "use" : "spawn it with";
+}
+
 void service_put_crash_advice(struct bytes *b, const json_t *service, const json_t *exit)
 {
     if (service_change_of(exit) == CHANGE_LOST) return;
@@ -46,7 +59,7 @@ void service_put_crash_advice(struct bytes *b, const json_t *service, const json
         bytes_printf(b, "\n--restart has already started the service again %" PRId64 " times",
                      FIELD(service, status_service, restarts));
     else
-        bytes_printf(b, "\nIf production restarts the service after such an exit, spawn it with --restart");
+        bytes_printf(b, "\nIf production restarts the service after such an exit, %s --restart", service_advice_verb(service));
 }
 
 static void put_exit(struct bytes *b, const json_t *service, const struct service_verdict *v)
@@ -61,7 +74,7 @@ static void put_exit(struct bytes *b, const json_t *service, const struct servic
     service_put_output(b, service, v->exit);
 
     if (v->finding != FINDING_CRASHED)
-        bytes_printf(b, "\nIf the service may finish without a connection, spawn it with --lazy");
+        bytes_printf(b, "\nIf the service may finish without a connection, %s --lazy", service_advice_verb(service));
     else
         service_put_crash_advice(b, service, v->exit);
 }
@@ -81,7 +94,7 @@ static void put_missing_session(struct bytes *b, const json_t *service, const st
         bytes_printf(b, ". The last fault was %s", v->fault->name);
     bytes_printf(b, ".");
     service_put_output(b, service, NULL);
-    bytes_printf(b, "\nIf the service connects only on demand, spawn it with --lazy");
+    bytes_printf(b, "\nIf the service connects only on demand, %s --lazy", service_advice_verb(service));
 }
 
 void service_put_verdict(struct bytes *b, const json_t *service, const struct service_verdict *verdict)

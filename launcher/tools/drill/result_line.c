@@ -79,22 +79,11 @@ static json_t *list_differences(const struct trial_record *r, const struct routi
     return all;
 }
 
-/* Appends the first sentence of the verdict, without its period. */
-static void put_verdict_briefly(struct bytes *b, const char *message)
-{
-    static const char timeout[] = "timeout: ";
-    struct bytes line = {0};
-    service_put_headline(&line, message + (strncmp(message, timeout, strlen(timeout)) ? 0 : strlen(timeout)));
-    if (line.len > 0 && line.data[line.len - 1] == '.') line.len--;
-    bytes_put(b, line.data, line.len);
-    bytes_free(&line);
-}
-
 static void put_summary(struct bytes *b, const struct trial_record *r)
 {
     const struct trial_judgement *j = r->judgement;
     if (j->kind != JUDGED_ROUTINE) {
-        put_verdict_briefly(b, j->message);
+        service_put_brief(b, j->message);
         return;
     }
 
@@ -213,7 +202,7 @@ static void put_evidence(struct bytes *b, const struct trial_record *r)
         put_duration(b, j->waited_us);
         bytes_printf(b, " later, the routine had these differences, which a run without a fault does not have:\n");
     } else {
-        put_verdict_briefly(b, j->message);
+        service_put_brief(b, j->message);
         bytes_printf(b, ".\n");
     }
     if (j->kind == JUDGED_EXITED && r->previous)
@@ -233,7 +222,6 @@ static void add_failure(json_t *line, const struct trial_record *r)
     const struct diagnosis diagnosis = diagnose(r->fault, r->judgement);
     struct bytes evidence = {0}, remedy = {0}, before = {0}, after = {0};
     put_evidence(&evidence, r);
-    testbed_adapt_advice(bytes_text(&evidence));
     bytes_printf(&remedy, "%s", diagnosis.remedy);
     put_options(&remedy, r);
     routine_put_lines(&before, r->before);
@@ -257,7 +245,7 @@ static void add_failure(json_t *line, const struct trial_record *r)
 static void put_survival(struct bytes *b, const struct trial_record *r)
 {
     if (r->judgement->kind == JUDGED_FINISHED) {
-        put_verdict_briefly(b, r->judgement->message);
+        service_put_brief(b, r->judgement->message);
         bytes_printf(b, ", which --lazy accepts");
     } else if (r->dropped.n > 0) {
         bytes_printf(b, "differs only as it does without a fault: ");

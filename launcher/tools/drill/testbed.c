@@ -18,7 +18,6 @@
 #include "launcher/system/text.h"
 #include "launcher/testing/services/service_log.h"
 #include "launcher/testing/services/service_ready.h"
-#include "launcher/testing/services/service_text.h"
 #include "launcher/tools/drill/instance_ports.h"
 #include "os/clock.h"
 #include "os/files/folder.h"
@@ -31,22 +30,6 @@ enum {
     COMMAND_WORDS_MOST = 8
 };
 
-/* The replacement must not be longer. */
-static void replace_all(char *text, const char *old, const char *replacement)
-{
-    size_t old_len = strlen(old), len = strlen(replacement);
-    for (char *at = text; (at = strstr(at, old)); at += len) {
-        memmove(at + len, at + old_len, strlen(at + old_len) + 1);
-        for (size_t i = 0; i < len; i++) at[i] = replacement[i];
-    }
-}
-
-void testbed_adapt_advice(char *message)
-{
-    replace_all(message, PYTHON_BUFFER_ADVICE, "");
-    replace_all(message, ", spawn it with --", ", use --");
-}
-
 bool testbed_fail(struct testbed *t, int exit, char *problem)
 {
     if (t->problem) {
@@ -54,7 +37,6 @@ bool testbed_fail(struct testbed *t, int exit, char *problem)
     } else {
         t->exit = exit;
         t->problem = problem;
-        testbed_adapt_advice(problem);
     }
     return false;
 }
@@ -262,7 +244,7 @@ static bool launch_instance(struct testbed *t, int number)
 
     char *name = xasprintf(INSTANCE_NAME, number), *why = NULL;
     service.spec.name = name;
-    service.spec.keeps_stdin = true;
+    service.spec.keeps_stdin = service.spec.is_drilled = true;
     t->instances[number].started_us = clock_us();
     int exit = service_launch(&t->ensemble, &service, &t->instances[number].id, &why);
     json_decref(service.variables);

@@ -56,9 +56,6 @@ bool testbed_run(struct testbed *t, const char *format, ...) __attribute__((form
  */
 void testbed_order(struct testbed *t, const char *verb, int instance);
 
-/* Adapts the advice in a message of `spawn`: `drill` has the same options, and has set PYTHONUNBUFFERED. */
-void testbed_adapt_advice(char *message);
-
 /* Sends a line of drill.h to the command, and steals the reference. */
 void testbed_report(json_t *line);
 /* Reports the step for which the lane waits. */
