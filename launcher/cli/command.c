@@ -3,6 +3,7 @@
 
 #include <assert.h>
 #include <ctype.h>
+#include <limits.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -160,8 +161,8 @@ int command_option(const struct command *c, struct globals *g, int argc, char **
     }
 }
 
-bool command_parse_request(const struct command *c, struct globals *g, int argc, char **argv, json_t *request,
-                           int *exit)
+static bool parse(const struct command *c, struct globals *g, int argc, char **argv, json_t *request,
+                  const struct option_listener *l, int *exit)
 {
     static const struct option_row none[] = {{0}};
     const struct option_row *rows = c->options ? c->options : none;
@@ -180,6 +181,11 @@ bool command_parse_request(const struct command *c, struct globals *g, int argc,
 
         const struct option_row *row = options_row(rows, o);
         if (option_takes_milliseconds(row)) talk_milliseconds(optarg, row->name);
+        const struct given_option given = {.name = row->name[1] == ',' ? row->name + 2 : row->name,
+                                           .letter = (char)(o <= CHAR_MAX ? o : 0),
+                                           .value = row->value ? optarg : NULL,
+                                           .is_joined = optarg != argv[optind - 1]};
+        if (l) l->take(l->arg, &given);
     }
     if (argc - optind <= c->operands) return true;
     *exit = command_usage(c, "unexpected argument '%s'", argv[optind + c->operands]);
@@ -188,7 +194,19 @@ bool command_parse_request(const struct command *c, struct globals *g, int argc,
 
 bool command_parse(const struct command *c, struct globals *g, int argc, char **argv, int *exit)
 {
-    return command_parse_request(c, g, argc, argv, NULL, exit);
+    return parse(c, g, argc, argv, NULL, NULL, exit);
+}
+
+bool command_parse_request(const struct command *c, struct globals *g, int argc, char **argv, json_t *request,
+                           int *exit)
+{
+    return parse(c, g, argc, argv, request, NULL, exit);
+}
+
+bool command_parse_noting(const struct command *c, struct globals *g, int argc, char **argv,
+                          const struct option_listener *l, int *exit)
+{
+    return parse(c, g, argc, argv, NULL, l, exit);
 }
 
 bool command_parse_target(const struct command *c, struct globals *g, int argc, char **argv, char **target, int *exit)

@@ -78,6 +78,20 @@ bool command_parse(const struct command *c, struct globals *g, int argc, char **
 /* The same for a verb, whose options are stored in its request. */
 bool command_parse_request(const struct command *c, struct globals *g, int argc, char **argv, json_t *request,
                            int *exit);
+/* An option as the user has typed it. The texts are borrowed. */
+struct given_option {
+    const char *name;  /* the long name of its row, or else the letter */
+    char letter;       /* 0 if the long name was typed */
+    const char *value; /* NULL for a flag */
+    bool is_joined;    /* the value is part of the same word */
+};
+struct option_listener {
+    void (*take)(void *arg, const struct given_option *o);
+    void *arg;
+};
+/* The same as command_parse(), and passes each option of a row to the listener. */
+bool command_parse_noting(const struct command *c, struct globals *g, int argc, char **argv,
+                          const struct option_listener *l, int *exit);
 /* The same as command_parse() for a command whose operands are a TARGET. *target becomes that TARGET, which the caller
  * frees, or NULL if there is no operand. */
 bool command_parse_target(const struct command *c, struct globals *g, int argc, char **argv, char **target, int *exit);

@@ -337,8 +337,10 @@ static void report_timeout(const struct readiness *r, json_t *end)
                      "starts your program, as Gradle or Docker does, start the program directly, or use --ready",
                      r->foreign);
     if (lacks_session)
-        bytes_printf(&b, "\nCheck that it connects to $ZOOKEEPER_CONNECT. If it connects only on demand, %s --lazy. If it "
-"needs more time, use --timeout", service_advice_verb(r->service));
+        bytes_printf(&b,
+                     "\nCheck that it connects to $ZOOKEEPER_CONNECT. If it connects only on demand, %s --lazy. If it "
+                     "needs more time, use --timeout",
+                     service_advice_verb(r->service));
     result_add_failure(end, has_timed_out ? EXIT_TIMEOUT : EXIT_FAILED, bytes_text(&b));
     bytes_free(&b);
     if (!r->wait->stops_at_timeout) return;

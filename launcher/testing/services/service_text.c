@@ -21,7 +21,8 @@ void service_put_output(struct bytes *b, const json_t *service, const json_t *ex
     char *output = FIELD_HAS(exit, TRACE_SERVICE, output) ? xstrdup(FIELD(exit, TRACE_SERVICE, output))
                                                           : service_log_read_end(FIELD(service, status_service, log));
     bytes_printf(b, *output ? BEFORE_OUTPUT : WITHOUT_OUTPUT);
-    if (!*output) bytes_printf(b, FIELD(service, status_service, drilled) ? "." : ": for Python, set PYTHONUNBUFFERED=1.");
+    if (!*output)
+        bytes_printf(b, FIELD(service, status_service, drilled) ? "." : ": for Python, set PYTHONUNBUFFERED=1.");
     for (struct slice rest = slice_str(output), line; text_line(&rest, &line);)
         bytes_printf(b, "\n  | %.*s", SLICE_ARG(line));
     free(output);
@@ -59,7 +60,8 @@ void service_put_crash_advice(struct bytes *b, const json_t *service, const json
         bytes_printf(b, "\n--restart has already started the service again %" PRId64 " times",
                      FIELD(service, status_service, restarts));
     else
-        bytes_printf(b, "\nIf production restarts the service after such an exit, %s --restart", service_advice_verb(service));
+        bytes_printf(b, "\nIf production restarts the service after such an exit, %s --restart",
+                     service_advice_verb(service));
 }
 
 static void put_exit(struct bytes *b, const json_t *service, const struct service_verdict *v)

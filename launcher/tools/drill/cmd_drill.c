@@ -2,24 +2,24 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/text/quote.h"
 #include "base/text/typed.h"
 #include "base/xalloc.h"
 #include "launcher/cli/command.h"
 #include "launcher/cluster/engine_text.h"
-#include "launcher/system/output_file.h"
 #include "launcher/system/program.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/terminal/wrap.h"
-#include "launcher/testing/scenario/test_report.h"
 #include "launcher/testing/services/service_ready.h"
 #include "launcher/tools/drill/lanes.h"
 #include "launcher/twin/run_twin.h"
 
 enum { SHORT_TICK_MS = 500, WITHIN_MS = 30000, JOBS_MOST = 64, HELP_COLUMN = 20 };
 
-static struct drill_options given = {
-    .instances = 1, .jobs = 1, .within_ms = WITHIN_MS, .service.timeout_ms = READY_WITHIN_MS};
+static struct drill_options given = {.again = {.omitted = " only skip jobs report tap junit ", .selects_first = true},
+                                     .instances = 1,
+                                     .jobs = 1,
+                                     .within_ms = WITHIN_MS,
+                                     .service.timeout_ms = READY_WITHIN_MS};
 static long servers;
 static unsigned only, skipped;
 static struct twin_source original;
@@ -66,11 +66,8 @@ static const struct option_row option_rows[] = {
     OPT_NUMBER("j,jobs", "N", &given.jobs, 1, JOBS_MOST,
                "use N ensembles at once, each with its own instances (default: 1)"),
     SERVICE_OPTION_ROWS(given.service),
-    OPT_FILE("report", "FILE", &given.html,
-             "write a web page with the results, and the routine before and after each failure"),
-    OPT_FLAG("tap", &given.tap,
-             "print a TAP 14 report, with one test for each fault; other output goes to standard error"),
-    OPT_FILE("junit", "FILE", &given.junit, "write a JUnit XML report, with one test for each fault"),
+    FAULT_REPORT_ROWS(given.reports,
+                      "write a web page with the results, and the routine before and after each failure"),
     OPT_FLAG("k,keep", &given.keep, "after a failure, keep the folder of its ensemble, and print its path"),
     OPT_NUMBER("n", "N", &servers, 1, MEMBERS_MOST, "number of servers (default: 3)"),
     TWIN_OPTIONS(&original, "FILE", "copy the members and settings of your own ensemble; see `up`"),
@@ -81,69 +78,18 @@ static const struct option_row option_rows[] = {
            "maximum time to wait until all servers serve (default: 30s; 5m with Apache ZooKeeper)"),
     {0}};
 
-/* --- the line that repeats a fault --- */
-
-/* Returns the row of an option as it was typed, and whether the next word is its value. Returns NULL for another word.
- */
-static const struct option_row *find_row(const char *word, bool *takes_next)
-{
-    bool is_long = strncmp(word, "--", 2) == 0;
-    size_t len = is_long ? strcspn(word + 2, "=") : 1;
-    for (const struct option_row *row = option_rows; row->name && *word == '-' && word[1]; row++) {
-        bool has_letter = row->name[1] == ',' || !row->name[1];
-        const char *name = is_long && row->name[1] == ',' ? row->name + 2 : row->name;
-        bool is_named =
-            is_long ? strlen(name) == len && strncmp(name, word + 2, len) == 0 : has_letter && *name == word[1];
-        if (!is_named) continue;
-
-        *takes_next = row->value && *row->value != '[' && !word[len + 1 + is_long];
-        return row;
-    }
-    *takes_next = false;
-    return NULL;
-}
-
-/* Returns the options that a single fault needs, which the caller frees. The others select faults or reports. */
-static char *repeated_options(int n, char **words)
-{
-    static const char *const left_out[] = {"only", "skip", "j,jobs", "report", "tap", "junit"};
-    struct bytes b = {0};
-    for (int i = 1; i < n; i++) {
-        bool takes_next;
-        const struct option_row *row = find_row(words[i], &takes_next);
-        bool is_repeated = strcmp(words[i], "--") != 0 && strcmp(words[i], "--json") != 0;
-        for (size_t k = 0; row && k < sizeof left_out / sizeof *left_out; k++)
-            is_repeated &= strcmp(row->name, left_out[k]) != 0;
-
-        for (int k = i; is_repeated && k <= i + takes_next; k++) {
-            bytes_u8(&b, ' ');
-            put_word(&b, words[k]);
-        }
-        i += takes_next;
-    }
-    return bytes_text(&b);
-}
-
-/* --- the command --- */
-
 /* Returns an error in the command line, which the caller frees, or NULL. */
 static char *find_conflict(const struct globals *g)
 {
     const struct topology *t = &given.ensemble.topology;
     const char *conflict = twin_source_conflict(&original, t, servers > 0);
     if (g->dir || g->name) conflict = "`drill` creates temporary clusters; remove -C and --name";
-    if (given.tap && g->json) conflict = "--tap and --json both use the standard output; remove one of them";
+    if (given.reports.tap && g->json) conflict = "--tap and --json both use the standard output; remove one of them";
     if (given.jobs > 1 && (t->first_port || t->port_base > 0))
         conflict = "-j runs several ensembles, which cannot share fixed ports; remove -j, or --port and --ports";
     if (!given.chosen) conflict = "--only and --skip leave no fault";
     if (!*given.service.spec.argv) conflict = "a command is missing, for example: drill -- python3 worker.py";
-    if (conflict) return xstrdup(conflict);
-
-    char *why = service_options_problem(&given.service);
-    const char *reports[] = {given.junit, given.html};
-    for (size_t i = 0; i < sizeof reports / sizeof *reports && !why; i++)
-        if (reports[i]) output_file_check(reports[i], OUTPUT_FOLDERS_CREATE, &why);
-    return why;
+    return conflict ? xstrdup(conflict) : service_options_problem(&given.service);
 }
 
 /* Completes the options of the ensemble. Returns 0, or an exit code after printing the error. */
@@ -167,21 +113,17 @@ static int plan_ensemble(const struct command *self)
 static int run_drill(const struct command *self, struct globals *g, int argc, char **argv)
 {
     int exit = EXIT_DONE;
-    if (!command_parse(self, g, argc, argv, &exit)) return exit;
+    if (!again_parse(&given.again, self, g, argc, argv, &exit)) return exit;
     given.globals = g;
     given.service.spec.argv = argv + optind;
     given.chosen = (only ? only : (1U << DRILL_FAULTS) - 1) & ~skipped;
 
     char *why = find_conflict(g);
-    exit = why ? command_usage(self, "%s", why) : plan_ensemble(self);
+    exit = why ? command_usage(self, "%s", why) : report_options_check(&given.reports);
     free(why);
+    if (!exit) exit = plan_ensemble(self);
     if (exit) return exit;
 
-    struct bytes command = {0};
-    test_command_put(&command, argv + optind);
-    given.command = bytes_text(&command);
-    given.again = repeated_options(optind, argv);
-    given.program = program_call("pseudo-cluster"); /* before PATH changes */
     program_export_own();
 
     struct drill_output output = {.options = &given};

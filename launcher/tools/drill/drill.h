@@ -4,6 +4,7 @@
 
 #include "launcher/protocol/fields.h"
 #include "launcher/supervisor/cluster_handle.h"
+#include "launcher/testing/harness/report_options.h"
 #include "launcher/testing/services/service_launch.h"
 
 /* The parsed command line. Its texts are borrowed. */
@@ -18,11 +19,9 @@ struct drill_options {
     unsigned chosen;     /* a bit for each selected fault of drill_faults.h */
     bool has_short_tick; /* the user has not chosen the tick */
 
-    bool keep, tap;
-    const char *junit, *html; /* paths, or NULL */
-    const char *command;      /* the service's command, as a shell would read it */
-    const char *program;      /* the word with which the user calls this program */
-    const char *again;        /* the options that repeat a fault, each after a blank */
+    bool keep;
+    struct report_options reports;
+    struct again again;
 };
 
 /* --- the lines of a lane; docs/reference/json.md describes those that --json prints --- */
@@ -57,8 +56,7 @@ struct drill_difference {
 /* The lines that are not printed. */
 struct drill_private_line {
     const char *waiting; /* the step that the lane has begun */
-    int64_t supervisor;  /* the pid of a new ensemble's supervisor */
-    int64_t setup_group; /* the process group of --setup, or 0 if it has ended */
+    bool is_idle;        /* the lane waits for the index of its next fault, a size_t */
     const char *keeps;   /* a folder that --keep keeps */
     const char *problem; /* why the lane has stopped, with `exit`; "" if it has printed the reason */
     int64_t exit;

@@ -7,11 +7,10 @@
 #include "base/xalloc.h"
 #include "client/shell/terminal.h"
 #include "launcher/page/report.h"
-#include "launcher/system/output_file.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/terminal/width.h"
 #include "launcher/terminal/wrap.h"
-#include "launcher/testing/scenario/scenario.h"
+#include "launcher/testing/scenario/test_report.h"
 #include "launcher/testing/services/service_text.h"
 #include "os/clock.h"
 #include "os/files/text.h"
@@ -33,7 +32,7 @@ static bool is_chosen(const struct drill_output *o, size_t fault)
 /* With --tap, the standard output belongs to that format. Frees the text. */
 static void print_text(const struct drill_output *o, struct bytes *text)
 {
-    if (!o->options->globals->json) terminal_write(o->options->tap ? stderr : stdout, text->data, text->len);
+    if (!o->options->globals->json) terminal_write(o->options->reports.tap ? stderr : stdout, text->data, text->len);
     fflush(stdout);
     bytes_free(text);
 }
@@ -151,12 +150,11 @@ static char *sum_text(const struct drill_end_line *counts)
     return bytes_text(&b);
 }
 
-static void write_report(struct drill_output *o, const char *path, struct bytes *text)
+/* Takes ownership of the error, which is NULL if the report was written. */
+static void note_report(struct drill_output *o, char *why)
 {
-    char *why = NULL;
-    if (output_file_write(path, OUTPUT_FOLDERS_CREATE, text, &why) != 0) drill_output_stop(o, EXIT_FAILED, why);
+    if (why) drill_output_stop(o, EXIT_FAILED, why);
     free(why);
-    bytes_free(text);
 }
 
 /* Writes TAP and JUnit XML. A problem is a further test, so that no reader takes the rest for a success. */
@@ -182,18 +180,8 @@ static void write_tests(struct drill_output *o)
     if (o->problem)
         tests[n++] = (struct scenario_test){.name = "drill", .why = *o->problem ? o->problem : "no ensemble started"};
 
-    struct bytes text = {0};
-    if (o->options->tap) {
-        scenario_tap(&text, tests, n);
-        talk_data(&text);
-    }
-    if (o->options->junit) {
-        scenario_junit(&text, "drill", o->options->ensemble.engine, clock_us() - o->options->globals->started_us, tests,
-                       n);
-        write_report(o, o->options->junit, &text);
-    }
-
-    bytes_free(&text);
+    int64_t took_us = clock_us() - o->options->globals->started_us;
+    note_report(o, report_write_tests(&o->options->reports, "drill", o->options->ensemble.engine, took_us, tests, n));
     for (size_t i = 0; i < DRILL_FAULTS; i++) bytes_free(&details[i]);
 }
 
@@ -237,17 +225,19 @@ static void write_page(struct drill_output *o, const char *sum, bool is_good)
         free(text);
     }
 
-    struct bytes routine = {0}, page = {0};
+    struct bytes routine = {0}, command = {0}, page = {0};
+    test_command_put(&command, o->options->again.command);
     if (o->routine) put_routine(&routine, o->routine);
     json_t *verdict = report_verdict_json(&(struct report_verdict){
         .is_good = is_good, .headline = sum, .details = bytes_text(&routine), .error = o->problem});
     json_t *drilled = OBJECT(drill_page, (tool, "drill"), (summary, sum), (findings, findings), (results, rows));
-    report_page_put(&page, &(struct report){.name = o->options->command, .verdict = verdict, .explored = drilled});
-    write_report(o, o->options->html, &page);
+    report_page_put(&page, &(struct report){.name = bytes_text(&command), .verdict = verdict, .explored = drilled});
+    note_report(o, report_write(o->options->reports.html, &page));
 
     json_decref(verdict);
     json_decref(drilled);
     bytes_free(&routine);
+    bytes_free(&command);
 }
 
 int drill_output_end(struct drill_output *o)
@@ -266,7 +256,7 @@ int drill_output_end(struct drill_output *o)
     print_text(o, &text);
 
     /* A file that cannot be written is a problem, so the page comes before the formats that list problems. */
-    if (o->options->html) write_page(o, sum, !o->problem && counts.failed == 0);
+    if (o->options->reports.html) write_page(o, sum, !o->problem && counts.failed == 0);
     write_tests(o);
 
     int exit = counts.failed ? EXIT_FAILED : EXIT_DONE;

@@ -1,9 +1,7 @@
 /* The order of the steps of a lane: the start, the routine, the fault, the judgement, and the run without a fault. */
 #include "launcher/tools/drill/lane.h"
 
-#include <signal.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "base/text/typed.h"
 #include "base/xalloc.h"
@@ -71,7 +69,7 @@ static bool open_lane(struct lane *l)
     trial_judgement_free(&calm);
     if (l->testbed.problem) return false;
 
-    if (!l->has_started) testbed_report(routine_line_new(&l->sampler, &l->routine));
+    if (!l->has_started) worker_report(routine_line_new(&l->sampler, &l->routine));
     l->has_started = true;
     return true;
 }
@@ -172,7 +170,7 @@ static void try_fault(struct lane *l, const struct drill_fault *fault)
     }
 
     record.took_us = clock_us() - began_us;
-    if (has_result) testbed_report(result_line_new(&record));
+    if (has_result) worker_report(result_line_new(&record));
     free(record.dropped.all);
     free(kept);
     free(blocks);
@@ -182,19 +180,18 @@ static void try_fault(struct lane *l, const struct drill_fault *fault)
     routine_free(&before);
 }
 
-void lane_run(struct drill_options *options, int queue)
+void lane_run(void *options)
 {
-    /* spawn() has blocked all signals for an exec that does not follow. */
-    sigset_t none;
-    sigemptyset(&none);
-    sigprocmask(SIG_SETMASK, &none, NULL);
-
     struct lane l = {.testbed.options = options};
     l.sampler.testbed = &l.testbed;
-    for (uint8_t index; !l.testbed.problem && read(queue, &index, 1) == 1;) try_fault(&l, &drill_faults[index]);
+    while (!l.testbed.problem) {
+        size_t index;
+        worker_report(OBJECT(drill_private_line, (is_idle, true)));
+        if (!worker_receive(&index, sizeof index)) break;
+        try_fault(&l, &drill_faults[index]);
+    }
 
     free(close_lane(&l, l.testbed.problem != NULL));
     if (l.testbed.problem)
-        testbed_report(OBJECT(drill_private_line, (problem, l.testbed.problem), (exit, l.testbed.exit)));
-    _exit(EXIT_DONE);
+        worker_report(OBJECT(drill_private_line, (problem, l.testbed.problem), (exit, l.testbed.exit)));
 }

@@ -4,8 +4,8 @@
 
 #include "launcher/tools/drill/drill.h"
 
-/* Reads one byte for each fault from the queue, until that is empty, and prints the lines of drill.h. It never returns.
- * If it is killed, its supervisor ends the instances. */
-__attribute__((noreturn)) void lane_run(struct drill_options *options, int queue);
+/* The function of a worker. It requests one fault after the other, and reports the lines of drill.h. options: a struct
+ * drill_options. */
+void lane_run(void *options);
 
 #endif

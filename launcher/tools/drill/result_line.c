@@ -227,8 +227,7 @@ static void add_failure(json_t *line, const struct trial_record *r)
     routine_put_lines(&before, r->before);
     routine_put_lines(&after, &r->judgement->after);
 
-    const struct drill_options *o = r->options;
-    char *again = xasprintf("%s drill --only %s%s -- %s", o->program, r->fault->name, o->again, o->command);
+    char *only = xasprintf(" --only %s", r->fault->name), *again = again_line(&r->options->again, only);
     FIELDS_SET(line, drill_result_line, (headline, diagnosis.headline), (evidence, bytes_text(&evidence)),
                (remedy, bytes_text(&remedy)), (differences, list_differences(r, &r->judgement->differences)),
                (before, bytes_text(&before)), (after, bytes_text(&after)), (again, again));
@@ -238,6 +237,7 @@ static void add_failure(json_t *line, const struct trial_record *r)
     bytes_free(&before);
     bytes_free(&after);
     free(again);
+    free(only);
 }
 
 /* --- the line --- */

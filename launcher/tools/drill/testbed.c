@@ -2,8 +2,6 @@
 #include "launcher/tools/drill/testbed.h"
 
 #include <errno.h>
-#include <poll.h>
-#include <signal.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,8 +12,8 @@
 #include "launcher/cluster/cluster_status.h"
 #include "launcher/cluster/members/client_processes.h"
 #include "launcher/protocol/services.h"
-#include "launcher/system/spawn.h"
 #include "launcher/system/text.h"
+#include "launcher/testing/harness/guard.h"
 #include "launcher/testing/services/service_log.h"
 #include "launcher/testing/services/service_ready.h"
 #include "launcher/tools/drill/instance_ports.h"
@@ -25,7 +23,6 @@
 #include "os/process/child.h"
 
 enum {
-    SETUP_POLL_MS = 10,
     COMMAND_WITHIN_MS = 300 * 1000, /* a start of Apache ZooKeeper on a busy machine needs much of this */
     COMMAND_WORDS_MOST = 8
 };
@@ -41,12 +38,6 @@ bool testbed_fail(struct testbed *t, int exit, char *problem)
     return false;
 }
 
-void testbed_report(json_t *line)
-{
-    talk_json(line);
-    json_decref(line);
-}
-
 void testbed_report_step(const char *format, ...)
 {
     va_list args;
@@ -54,7 +45,7 @@ void testbed_report_step(const char *format, ...)
     char *step = xvasprintf(format, args);
     va_end(args);
 
-    testbed_report(OBJECT(drill_private_line, (waiting, step)));
+    worker_report(OBJECT(drill_private_line, (waiting, step)));
     free(step);
 }
 
@@ -166,13 +157,6 @@ static void enter_setup(const void *surroundings)
         putenv((char *)json_string_value(json_array_get(s->variables, i)));
 }
 
-/* The command kills this group if the lane cannot. */
-static void set_setup_group(struct testbed *t, pid_t group)
-{
-    t->setup_group = group;
-    testbed_report(OBJECT(drill_private_line, (setup_group, group)));
-}
-
 static char *describe_failed_setup(bool has_exited, int status, const char *log)
 {
     struct bytes b = {0};
@@ -200,29 +184,17 @@ static bool run_setup(struct testbed *t)
     testbed_report_step("running --setup");
     const struct setup_surroundings surroundings = {{t->ensemble.cluster.dir, t->owner.connect}, variables};
     char *log = cluster_path(&t->ensemble.cluster, "logs/setup.log"), *why = NULL;
-    pid_t pid = spawn(&(struct spawn){.argv = (char *[]){"/bin/sh", "-c", (char *)o->setup, NULL},
-                                      .dir = o->service.spec.folder,
-                                      .in = SPAWN_DEV_NULL,
-                                      .log = log,
-                                      .own_group = true,
-                                      .dies_with_parent = true,
-                                      .prepare = enter_setup,
-                                      .arg = &surroundings},
-                      &why);
+    const struct spawn shell = {.argv = (char *[]){"/bin/sh", "-c", (char *)o->setup, NULL},
+                                .dir = o->service.spec.folder,
+                                .log = log,
+                                .prepare = enter_setup,
+                                .arg = &surroundings};
+    if (!guard_begin(&t->setup, &shell, GUARD_KEEPS_GROUP, &why)) testbed_fail(t, EXIT_NO_ENSEMBLE, why);
     json_decref(variables);
-    if (pid < 0) testbed_fail(t, EXIT_NO_ENSEMBLE, why);
-    if (pid > 0) set_setup_group(t, pid);
 
     int status = 0;
-    bool has_exited = false;
-    int64_t until_us = clock_us() + (o->service.timeout_ms * US_PER_MS);
-    while (pid > 0 && !(has_exited = child_poll(pid, &status) != 0) && clock_us() < until_us)
-        poll(NULL, 0, SETUP_POLL_MS);
-    if (pid > 0 && (!has_exited || status != 0))
-        testbed_fail(t, EXIT_REFUSED, describe_failed_setup(has_exited, status, log));
-
-    /* Without a member, the number of the group can pass to another process. */
-    if (pid > 0 && kill(-pid, 0) != 0) set_setup_group(t, 0);
+    bool has_exited = guard_await(&t->setup, (int)o->service.timeout_ms, &status);
+    if (!has_exited || status != 0) testbed_fail(t, EXIT_REFUSED, describe_failed_setup(has_exited, status, log));
     free(log);
     return !t->problem;
 }
@@ -293,7 +265,7 @@ static bool start_ensemble(struct testbed *t)
     if (cluster_handle_locate(&t->ensemble, &t->globals) != 0) return testbed_fail(t, EXIT_NO_ENSEMBLE, xstrdup(""));
 
     json_t *status = cluster_handle_status(&t->ensemble);
-    testbed_report(OBJECT(drill_private_line, (supervisor, cluster_status_in(status).supervisor)));
+    worker_report_helper((pid_t)cluster_status_in(status).supervisor);
     json_decref(status);
     return true;
 }
@@ -312,12 +284,11 @@ char *testbed_close(struct testbed *t, bool has_failed)
     /* The services end first, so that they can close their sessions. */
     json_decref(cluster_handle_request(&t->ensemble, OBJECT(services_request, (cmd, "end-services")), NULL));
     cluster_handle_close(&t->ensemble);
-    if (t->setup_group) kill(-t->setup_group, SIGKILL);
-    set_setup_group(t, 0);
+    worker_end(&t->setup, WORKER_NO_LIMIT);
 
     t->owner.keep = has_failed && t->options->keep;
     char *kept = t->owner.keep ? xstrdup(t->owner.cluster.dir) : NULL;
-    if (kept) testbed_report(OBJECT(drill_private_line, (keeps, kept)));
+    if (kept) worker_report(OBJECT(drill_private_line, (keeps, kept)));
     t->options->ensemble.topology = t->owner.cluster.topology;
     t->owner.cluster.topology = (struct topology){0};
     cluster_handle_close(&t->owner);

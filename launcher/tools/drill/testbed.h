@@ -3,6 +3,7 @@
 #define LAUNCHER_TESTBED_H
 
 #include "launcher/cluster/network/ports.h"
+#include "launcher/testing/harness/worker.h"
 #include "launcher/tools/drill/drill.h"
 #include "launcher/tools/drill/routine.h"
 
@@ -26,7 +27,7 @@ struct testbed {
 
     struct instance instances[INSTANCES_MOST + 1]; /* by number */
     struct ports port_locks;
-    pid_t setup_group;     /* --setup can leave a process running; 0 if it has not */
+    struct worker setup;   /* the guard of --setup, which can leave processes running */
     int64_t start_took_us; /* until all instances were ready */
 
     /* Why the lane cannot continue. */
@@ -56,8 +57,6 @@ bool testbed_run(struct testbed *t, const char *format, ...) __attribute__((form
  */
 void testbed_order(struct testbed *t, const char *verb, int instance);
 
-/* Sends a line of drill.h to the command, and steals the reference. */
-void testbed_report(json_t *line);
 /* Reports the step for which the lane waits. */
 void testbed_report_step(const char *format, ...) __attribute__((format(printf, 1, 2)));
 

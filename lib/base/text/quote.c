@@ -3,26 +3,52 @@
 
 #include "base/text/utf8.h"
 
-void put_word(struct bytes *b, const char *text)
+static bool is_printable(const char *text)
 {
-    static const char safe[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./:,@%+=";
     size_t len = strlen(text), at = 0;
     while (at < len && utf8_printable((const uint8_t *)text + at, len - at))
         at += utf8_printable((const uint8_t *)text + at, len - at);
-    if (len > 0 && text[strspn(text, safe)] == '\0') {
+    return at == len;
+}
+
+/* Appends the text with octal escapes for the special characters, and for all that are not printable ASCII. */
+static void put_escaped(struct bytes *b, const char *text, size_t len, const char *special)
+{
+    for (const uint8_t *p = (const uint8_t *)text; p < (const uint8_t *)text + len; p++)
+        bytes_printf(b, *p >= 0x7f || *p < ' ' || strchr(special, *p) ? "\\%03o" : "%c", *p);
+}
+
+void put_word(struct bytes *b, const char *text)
+{
+    static const char safe[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./:,@%+=";
+    if (*text && text[strspn(text, safe)] == '\0') {
         bytes_printf(b, "%s", text);
-    } else if (at == len) {
+    } else if (is_printable(text)) {
         put_quoted(b, text);
     } else {
         /* Characters that a terminal does not show are written as escapes, which bash, zsh, ksh and POSIX 2024
          * understand. */
         bytes_printf(b, "$'");
-        for (const char *p = text; *p; p++) {
-            bool spelled = (uint8_t)*p >= 0x7f || *p < ' ' || *p == '\'' || *p == '\\';
-            bytes_printf(b, spelled ? "\\%03o" : "%c", (unsigned char)*p);
-        }
+        put_escaped(b, text, strlen(text), "'\\");
         bytes_u8(b, '\'');
     }
+}
+
+void put_portable_word(struct bytes *b, const char *text)
+{
+    if (is_printable(text)) {
+        put_word(b, text);
+        return;
+    }
+
+    /* A shell removes the line feeds at the end of a command's output. The third character of IFS restores each. */
+    size_t len = strlen(text);
+    while (len > 0 && text[len - 1] == '\n') len--;
+    bytes_printf(b, "\"$(printf '");
+    put_escaped(b, text, len, *text == '-' ? "'\\%!-" : "'\\%!");
+    bytes_printf(b, "')");
+    for (; text[len]; len++) bytes_printf(b, "${IFS#??}");
+    bytes_u8(b, '"');
 }
 
 /* A single quote in the text ends the quotes, is escaped by a backslash, and starts them again. This works in sh and in

@@ -6,6 +6,8 @@
 
 /* Appends one word. It is quoted only if a shell would change it otherwise. */
 void put_word(struct bytes *b, const char *text);
+/* Does the same in a form that dash also reads: a word with control characters is the output of printf. */
+void put_portable_word(struct bytes *b, const char *text);
 /* Appends the text in single quotes, which sh and fish both accept. */
 void put_quoted(struct bytes *b, const char *text);
 

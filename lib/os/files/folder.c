@@ -108,8 +108,19 @@ static int remove_one(const char *path, const struct stat *st, int type, struct 
     return remove(path);
 }
 
+/* nftw() does not enter a folder that it cannot read, so such a folder needs its own walk. */
+static int unlock_one(const char *path, const struct stat *st, int type, struct FTW *at)
+{
+    bool is_unlocked = (type == FTW_D || type == FTW_DNR) && chmod(path, st->st_mode | S_IRWXU) == 0;
+    if (is_unlocked && type == FTW_DNR && (st->st_mode & S_IRWXU) != S_IRWXU) nftw(path, unlock_one, 16, FTW_PHYS);
+    (void)at;
+    return 0;
+}
+
 bool remove_tree(const char *path)
 {
+    if (nftw(path, remove_one, 16, FTW_DEPTH | FTW_PHYS) == 0) return true;
+    nftw(path, unlock_one, 16, FTW_PHYS);
     return nftw(path, remove_one, 16, FTW_DEPTH | FTW_PHYS) == 0 || errno == ENOENT;
 }
 

@@ -25,7 +25,8 @@ int folder_create(const char *path);
  * which the caller frees. Both may be NULL. */
 int folder_create_noting(const char *path, void (*created)(const char *path), char **failed);
 
-/* Deletes a folder and its content, without following symbolic links. Returns false with errno on failure. */
+/* Deletes a folder and its content, including read-only folders, without following symbolic links. Returns false with
+ * errno on failure. */
 bool remove_tree(const char *path);
 /* Does the same for a process that is about to exit. The names are deleted immediately, but the file system frees the
  * space when the process has exited. */
