@@ -9,10 +9,10 @@
 #include "launcher/cli/command.h"
 #include "launcher/cli/recorded.h"
 #include "launcher/history/cards/card.h"
-#include "launcher/history/events/service_connections.h"
 #include "launcher/history/incidents/incident_brief.h"
 #include "launcher/history/incidents/incident_show.h"
 #include "launcher/history/losses/loss_text.h"
+#include "launcher/history/sessions/session_fields.h"
 #include "launcher/page/report.h"
 #include "launcher/protocol/fields.h"
 #include "launcher/system/output_file.h"
@@ -34,6 +34,7 @@ struct wish {
 };
 
 static struct wish given;
+static struct service_lines sessions;
 
 /* Parses the value of --since: a duration, @ and a Unix time, a date, or a time of day, which means the last such time
  * in the past. */
@@ -162,8 +163,11 @@ static int show(const struct wish *w, const struct globals *g, const struct even
     if (w->html) {
         const char *slash = strrchr(cluster->name, '/');
         json_t *all = json_array();
-        for (size_t i = first; i < end; i++)
-            json_array_append_new(all, incident_json(&in->all[i], log, "pseudo-cluster"));
+        for (size_t i = first; i < end; i++) {
+            json_t *one = incident_json(&in->all[i], log, "pseudo-cluster");
+            session_fields_add(one, &in->all[i], log, &sessions);
+            json_array_append_new(all, one);
+        }
         json_t *samples = samples_near(log, in, first, end);
         json_t *test = test_report_read(cluster->dir);
         report_page_put(&b, &(struct report){.name = slash && slash[1] ? slash + 1 : cluster->name,
@@ -193,6 +197,7 @@ static int show(const struct wish *w, const struct globals *g, const struct even
         if (g->json) {
             json_t *one = incident_json(&in->all[i], log, cluster->call);
             if (has_cards) card_add_json(one, &in->all[i], &in->all[first], &in->all[end - 1], log);
+            if (has_cards) session_fields_add(one, &in->all[i], log, &sessions);
             talk_json(one);
             json_decref(one);
         } else {
@@ -214,16 +219,26 @@ static int show_incidents(const struct wish *w, const struct globals *g, const s
     return exit;
 }
 
-/* Adds when the services have lost their connections. Only the text shows that. */
-static void add_connections(struct events_log *log, struct cluster_handle *ensemble)
+/* Adds when the services have lost their connections, and the fields of the page. A user's JSON has neither. */
+static void follow_sessions(struct events_log *log, struct request_counts *counts, struct cluster_handle *ensemble,
+                            bool is_for_page)
 {
     bool has_service = false;
     for (size_t i = 0; i < log->n_events; i++) has_service |= log->events[i].kind == TRACE_SERVICE;
-    if (!has_service) return;
+    if (has_service) {
+        json_t *listing = services_list(ensemble, NULL);
+        request_counts_read_clients(counts, ensemble->cluster.dir);
+        session_history_count(&sessions.history, counts, FIELD(listing, result_line, services));
+        json_decref(listing);
+    }
 
-    json_t *listing = services_list(ensemble, NULL);
-    service_connections_insert(log, ensemble->cluster.dir, FIELD(listing, result_line, services));
-    json_decref(listing);
+    for (const struct event_line *event = log->events; event < log->events + log->n_events; event++) {
+        if (is_for_page)
+            session_fields_take(&sessions, event);
+        else if (has_service && event->run + 1 == log->n_runs)
+            service_lines_take(&sessions, event);
+    }
+    service_lines_insert(&sessions, log);
 }
 
 static void print_brief(const struct events_log *log, struct cluster_handle *ensemble, int64_t since_us)
@@ -279,7 +294,9 @@ static int run_timeline(const struct command *self, struct globals *g, int argc,
     if (gap) talk_warning("timeline", "%s", gap);
     free(gap);
 
-    if (!given.html && !g->json) add_connections(&log, &ensemble);
+    struct request_counts counts = {0};
+    bool is_for_page = given.html || (g->json && !given.samples_us && getenv(CARDS_VARIABLE));
+    if (is_for_page || !g->json) follow_sessions(&log, &counts, &ensemble, is_for_page);
     if (given.html || given.samples_us) exit = read_samples(&log, &ensemble.cluster);
     if (!exit && given.samples_us)
         print_samples(&log, given.samples_us);
@@ -287,6 +304,8 @@ static int run_timeline(const struct command *self, struct globals *g, int argc,
         print_brief(&log, &ensemble, given.since_us);
     else if (!exit)
         exit = show_incidents(&given, g, &log, &ensemble.cluster);
+    service_lines_free(&sessions);
+    request_counts_free(&counts);
     events_log_free(&log);
     cluster_handle_close(&ensemble);
     return exit;

@@ -35,6 +35,6 @@ def block_of(service: str) -> str:
 
 
 def connection_changes(*names: str) -> str:
-    """Returns a pattern for the sentences that check_service_connections.c has recorded about the service a and zoo1, in this order."""
-    sentences = [line_after("unit/check_service_connections.txt", "== " + name) for name in names]
+    """Returns a pattern for the sentences that check_service_lines.c has recorded about the service a and zoo1, in this order."""
+    sentences = [line_after("unit/check_service_lines.txt", "== " + name) for name in names]
     return ".*".join(re.sub(r"[\d.]+ m?s$", r"\\d", sentence) for sentence in sentences)

@@ -19,31 +19,3 @@ void service_sessions_find(struct map *names, const struct sessions *sessions, c
         client_processes_free(&own);
     }
 }
-
-/* Adds the sessions of these processes and of their descendants. */
-static void add_starts(struct map *names, const struct map *starts, const struct request_counts *counts)
-{
-    struct map descendants = {0};
-    usage_each(ancestor, &counts->ancestors) {
-        void *name = map_get(starts, (uint64_t)ancestor->number);
-        if (name) map_put(&descendants, (uint64_t)ancestor->session, name);
-    }
-
-    usage_each(process, &counts->processes) {
-        void *name = map_get(starts, (uint64_t)process->number);
-        if (!name) name = map_get(&descendants, (uint64_t)process->number);
-        if (name) map_put(names, (uint64_t)process->session, name);
-    }
-    map_free(&descendants);
-}
-
-void service_sessions_read(struct map *names, const char *dir, const json_t *services, const struct map *starts)
-{
-    if (json_array_size(services) == 0 && !starts) return;
-
-    struct request_counts counts;
-    request_counts_read_clients(&counts, dir);
-    if (starts) add_starts(names, starts, &counts);
-    service_sessions_find(names, &(struct sessions){.services = services}, &counts);
-    request_counts_free(&counts);
-}

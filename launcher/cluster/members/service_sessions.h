@@ -10,8 +10,5 @@
 
 /* Adds the sessions of the services in sessions->services. The other members of *sessions may be empty. */
 void service_sessions_find(struct map *names, const struct sessions *sessions, const struct request_counts *counts);
-/* Does the same with the records in the folder of a cluster. services: the array of the status, or NULL. starts: a map
- * from the first pid of each earlier start to the name of its service, or NULL. It adds services that have ended. */
-void service_sessions_read(struct map *names, const char *dir, const json_t *services, const struct map *starts);
 
 #endif

@@ -85,7 +85,7 @@ static const struct event_word *word_of_service(const struct event_line *event)
     case CHANGE_READY:
     case CHANGE_REFUSED:
     case CHANGE_BLOCKED:
-    case SERVICE_CHANGES: return NULL; /* the last one is a change of a connection (service_connections.h) */
+    case SERVICE_CHANGES: return NULL; /* the last one is a change of a connection (service_lines.h) */
     default: return FIELD(event, TRACE_SERVICE, ordered) ? NULL : &other;
     }
 }

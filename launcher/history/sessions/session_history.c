@@ -17,11 +17,17 @@ static const struct session_connection no_connection = {NO_SERVER, .connected_ev
 
 /* --- processes and services --- */
 
-static void add_service_pid(struct session_history *h, int64_t pid, const char *name)
+static void add_service_pid(struct session_history *h, struct map *pids, int64_t pid, const char *name)
 {
     if (!h->service_names) h->service_names = json_object();
     if (!json_object_get(h->service_names, name)) json_object_set_new(h->service_names, name, json_string(name));
-    if (pid) map_put(&h->service_pids, (uint64_t)pid, json_object_get(h->service_names, name));
+    if (pid) map_put(pids, (uint64_t)pid, json_object_get(h->service_names, name));
+}
+
+static const json_t *service_of_pid(const struct session_history *h, int64_t pid)
+{
+    const json_t *name = map_get(&h->keepers, (uint64_t)pid);
+    return name ? name : map_get(&h->starts, (uint64_t)pid);
 }
 
 static void find_service(const struct session_history *h, struct session_trail *trail)
@@ -30,11 +36,11 @@ static void find_service(const struct session_history *h, struct session_trail *
 
     /* The ancestors of a process are consecutive items. */
     int64_t pid = trail->process->number;
-    const json_t *name = map_get(&h->service_pids, (uint64_t)pid);
+    const json_t *name = service_of_pid(h, pid);
     const struct usage_list *all = &h->counts->ancestors;
     for (const struct usage_item *item = map_get(&h->ancestors, (uint64_t)pid);
          !name && item && item < all->items + all->n && item->session == pid; item++)
-        name = map_get(&h->service_pids, (uint64_t)item->number);
+        name = service_of_pid(h, item->number);
     trail->service = json_string_value(name);
 }
 
@@ -73,11 +79,17 @@ static struct session_server *server_of(struct session_history *h, int64_t id)
     return server;
 }
 
+static void add_changed(struct session_history *h, struct session_trail *trail)
+{
+    trail->next_changed = h->changed;
+    h->changed = trail;
+}
+
 static void lose(struct session_history *h, struct session_trail *trail, int64_t at_us)
 {
     if (trail->last.lost_us || trail->closed_us) return;
     trail->last.lost_us = at_us;
-    if (h->on_change) h->on_change(h->arg, trail);
+    add_changed(h, trail);
 }
 
 static void disconnect(struct session_history *h, struct session_trail *trail, int64_t at_us)
@@ -123,7 +135,7 @@ static void take_connection(struct session_history *h, struct session_trail *tra
 
     list_remove(&trail->link);
     list_append(&server_of(h, event->sid)->connected, &trail->link);
-    if (h->on_change) h->on_change(h->arg, trail);
+    add_changed(h, trail);
 }
 
 static void take_server_event(struct session_history *h, const struct event_line *event)
@@ -144,16 +156,16 @@ static void take_server_event(struct session_history *h, const struct event_line
 }
 
 /* Ends all connections, and deletes the state of the servers. */
-static void end_run(struct session_history *h, int64_t at_us)
+static void end_run(struct session_history *h)
 {
     size_t at = 0;
     for (const struct map_slot *slot; (slot = map_next(&h->servers, &at));) {
         struct session_server *server = slot->value;
-        list_each_safe(l, &server->connected) disconnect(h, list_entry(l, struct session_trail, link), at_us);
+        list_each_safe(l, &server->connected) disconnect(h, list_entry(l, struct session_trail, link), h->last_us);
         free(server);
     }
     map_free(&h->servers);
-    map_free(&h->service_pids);
+    map_free(&h->starts);
 }
 
 /* --- sessions --- */
@@ -251,7 +263,7 @@ void session_history_count(struct session_history *h, const struct request_count
 {
     for (size_t i = 0; i < json_array_size(services); i++) {
         const json_t *service = json_array_get(services, i);
-        add_service_pid(h, FIELD(service, status_service, keeper), FIELD(service, status_service, name));
+        add_service_pid(h, &h->keepers, FIELD(service, status_service, keeper), FIELD(service, status_service, name));
     }
 
     h->counts = counts;
@@ -262,6 +274,11 @@ void session_history_count(struct session_history *h, const struct request_count
 
 const struct session_trail *session_history_take(struct session_history *h, const struct event_line *event)
 {
+    if (event->run != h->run) end_run(h);
+    h->run = event->run;
+    h->last_us = event->at_us;
+    h->changed = NULL;
+
     int64_t session = trace_is_traffic(event->kind) ? FIELD(event, any_event, session) : 0;
     struct session_trail *trail = session ? session_history_get(h, session) : NULL;
     if (trail) {
@@ -270,7 +287,7 @@ const struct session_trail *session_history_take(struct session_history *h, cons
     } else if (event->kind != TRACE_SERVICE) {
         take_server_event(h, event);
     } else if (service_change_of(event->line) == CHANGE_STARTED) {
-        add_service_pid(h, FIELD(event, TRACE_SERVICE, pid), FIELD(event, TRACE_SERVICE, service));
+        add_service_pid(h, &h->starts, FIELD(event, TRACE_SERVICE, pid), FIELD(event, TRACE_SERVICE, service));
     }
     h->n_events++;
     return trail;
@@ -283,7 +300,6 @@ void session_history_fold(struct session_history *h, const struct events_log *lo
         if (!has_all_runs && event->run + 1 != log->n_runs) continue;
 
         h->n_events = i;
-        if (has_all_runs && i > 0 && event[-1].run != event->run) end_run(h, event[-1].at_us);
         session_history_take(h, event);
     }
 }
@@ -291,7 +307,8 @@ void session_history_fold(struct session_history *h, const struct events_log *lo
 void session_history_free(struct session_history *h)
 {
     for (size_t i = 0; i < h->n; i++) trail_free(h->all[i]);
-    end_run(h, 0);
+    end_run(h);
+    map_free(&h->keepers);
     free((void *)h->all);
     map_free(&h->by_session);
     map_free(&h->processes);

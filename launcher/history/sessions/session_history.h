@@ -70,6 +70,7 @@ struct session_trail {
     bool is_stateful; /* it has had an ephemeral znode or a watch outside /zookeeper */
     bool is_withheld; /* its client has not received it */
 
+    const struct session_trail *next_changed;
     struct list link; /* private */
 };
 
@@ -79,15 +80,16 @@ struct session_history {
     size_t n, cap;
     struct map by_session;
 
-    /* Optional. It is called when trail->last begins, and when it gets its lost_us. */
-    void (*on_change)(void *arg, const struct session_trail *trail);
-    void *arg;
+    /* The list of the trails whose last connection has begun with the last event, or has got its lost_us. */
+    const struct session_trail *changed;
     bool is_endless; /* bounds the memory: ended sessions are deleted, and `earlier` has at most one connection */
 
     /* Private. */
-    size_t n_events;
+    size_t n_events, run;
+    int64_t last_us;
     const struct request_counts *counts;
-    struct map servers, processes, ancestors, service_pids;
+    struct map servers, processes, ancestors;
+    struct map keepers, starts; /* pid -> the name of its service */
     json_t *service_names;
 };
 

@@ -7,6 +7,7 @@
 
 #include "base/xalloc.h"
 #include "launcher/history/events/sentence.h"
+#include "launcher/history/sessions/session_fields.h"
 #include "launcher/protocol/fields.h"
 #include "launcher/tools/ui/ui_private.h"
 
@@ -22,6 +23,7 @@ struct visit {
     struct visits *all;
     char *ticket;                /* only for VISIT_LATER, else NULL */
     bool leading[SENTENCE_SIDS]; /* state for trace_explain() */
+    struct service_lines sessions;
 };
 
 /* --- lines --- */
@@ -43,6 +45,8 @@ static bool send_event(struct visit *v, const json_t *line)
 
 static bool pass_event(struct visit *v, json_t *line)
 {
+    const struct event_line event = event_line_of(line);
+    session_fields_take(&v->sessions, &event);
     trace_explain(line, v->leading); /* adds the same sentences as all other outputs */
     return send_event(v, line);
 }
@@ -52,6 +56,7 @@ static void visit_free(struct visit *v)
     if (v->req) evhttp_connection_set_closecb(evhttp_request_get_connection(v->req), NULL, NULL);
     if (v->kind == VISIT_EVENTS) list_remove(&v->link);
     --v->all->n;
+    service_lines_free(&v->sessions);
     free(v->ticket);
     bufferevent_free(v->wire);
     free(v);
@@ -163,7 +168,7 @@ void visit_begin(struct event_base *base, struct evhttp_request *req, enum visit
                  struct visits *all)
 {
     struct visit *v = xcalloc(1, sizeof *v);
-    *v = (struct visit){.kind = kind, .req = req, .all = all};
+    *v = (struct visit){.kind = kind, .req = req, .all = all, .sessions.history.is_endless = true};
     ++all->n;
     if (kind == VISIT_EVENTS) list_append(&all->streams, &v->link);
     if (kind == VISIT_LATER) v->ticket = xstrdup(field_string(ask, "ticket"));

@@ -64,35 +64,37 @@ static void print_line(struct line_watcher *w, const json_t *heard)
     bytes_free(&line);
 }
 
-static void print_connections(struct line_watcher *w, bool is_quiet)
+/* Returns the last line of the response, or NULL if the supervisor has exited. */
+static json_t *print_lines(struct cluster_handle *ensemble)
 {
-    json_t *derived = watch_services_derive(&w->services, is_quiet);
-    for (size_t i = 0; i < json_array_size(derived); i++) {
-        const json_t *event = json_array_get(derived, i);
-        if (FIELD(event, any_event, t) >= w->began_us) print_line(w, event);
+    enum { SERVICES_EVERY_MS = 50 };
+    if (!cluster_handle_send(ensemble, OBJECT(watch_request, (cmd, "watch")))) return NULL;
+
+    struct line_watcher w = {.services.cluster = &ensemble->cluster, .began_us = clock_us()};
+    json_t *line = NULL;
+    for (bool timed_out;; json_decref(line)) {
+        line = cluster_handle_next(ensemble, w.services.has_sessions ? SERVICES_EVERY_MS : -1, &timed_out);
+        if (!timed_out && (!line || FIELD_HAS(line, result_line, end))) break;
+        if (line && watch_services_take(&w.services, line)) print_line(&w, line);
+
+        json_t *derived = watch_services_derive(&w.services);
+        for (size_t i = 0; i < json_array_size(derived); i++) {
+            const json_t *event = json_array_get(derived, i);
+            if (FIELD(event, any_event, t) >= w.began_us) print_line(&w, event);
+        }
+        json_decref(derived);
     }
-    json_decref(derived);
-}
-
-static void receive_text(void *arg, const json_t *heard)
-{
-    struct line_watcher *w = arg;
-    if (watch_services_take(&w->services, heard)) print_line(w, heard);
-    print_connections(w, false);
-}
-
-static void use_quiet_time(void *arg)
-{
-    print_connections(arg, true);
+    watch_services_free(&w.services);
+    return line;
 }
 
 static int watch_as_lines(const struct globals *g, struct cluster_handle *ensemble)
 {
-    struct line_watcher watcher = {.services.dir = ensemble->cluster.dir, .began_us = clock_us()};
-    struct event_listener listener = {g->json ? receive_json : receive_text, use_quiet_time, &watcher};
-    json_t *request = OBJECT(watch_request, (cmd, "watch"), (sessions, g->json), (samples, g->json));
-    json_t *end = cluster_handle_request(ensemble, request, &listener);
-    watch_services_free(&watcher.services);
+    const struct event_listener listener = {.hear = receive_json};
+    json_t *end =
+        g->json ? cluster_handle_request(
+                      ensemble, OBJECT(watch_request, (cmd, "watch"), (sessions, true), (samples, true)), &listener)
+                : print_lines(ensemble);
     return end ? talk_end(end) : EXIT_DONE;
 }
 

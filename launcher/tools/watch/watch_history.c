@@ -84,7 +84,7 @@ static bool is_recorded(const struct events_log *log, const struct event_line *e
 void watch_history_add(struct watch_history *h, const struct event_line *event)
 {
     struct events_log *log = &h->log;
-    if (is_recorded(log, event)) return;
+    if (!FIELD_HAS(event, inferred_event, inferred) && is_recorded(log, event)) return;
 
     if (log->n_runs == 0) {
         log->runs = xcalloc(1, sizeof *log->runs);

@@ -235,7 +235,7 @@ static void take_lines(struct screen *s)
 
 static void take_connections(struct screen *s)
 {
-    json_t *derived = watch_services_derive(&s->services, false);
+    json_t *derived = watch_services_derive(&s->services);
     for (size_t i = 0; i < json_array_size(derived); i++) watch_model_take(&s->model, json_array_get(derived, i));
     json_decref(derived);
 }
@@ -419,7 +419,7 @@ bool watch_screen_possible(void)
 
 int watch_screen(struct cluster_handle *ensemble, char **why)
 {
-    struct screen s = {.ensemble = ensemble, .services.dir = ensemble->cluster.dir};
+    struct screen s = {.ensemble = ensemble, .services.cluster = &ensemble->cluster};
     take_past(&s);
     if (!begin(&s)) {
         watch_model_free(&s.model);
