@@ -89,6 +89,14 @@ static bool is_held(const char *dir, const char *inside)
     return held;
 }
 
+void running_remove_beside(const char *folder)
+{
+    char *path = xasprintf("%s" BESIDE_SUFFIX, folder);
+    struct stat st;
+    if (lstat(path, &st) == 0 && S_ISDIR(st.st_mode) && st.st_uid == geteuid()) remove_tree(path);
+    free(path);
+}
+
 /* Deletes the folder of a killed supervisor if its owner has exited. Returns false if the owner is running, because it
  * deletes the folder itself. */
 static bool sweep(const char *dir)
@@ -96,7 +104,10 @@ static bool sweep(const char *dir)
     char *path = xasprintf("%s/%s", dir, OWNER_PATH);
     bool owned = *dir == '/' && access(path, F_OK) == 0, held = owned && is_held(dir, OWNER_PATH);
     free(path);
-    if (owned && !held) remove_tree(dir);
+    if (owned && !held) {
+        running_remove_beside(dir);
+        remove_tree(dir);
+    }
     return !held;
 }
 

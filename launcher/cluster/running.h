@@ -21,6 +21,11 @@ void running_release(const char *folder);
  * ensemble is not temporary. */
 int running_open_owner(const char *folder);
 
+/* The suffix of a folder beside that of a temporary ensemble, for files that other users must reach. */
+#define BESIDE_SUFFIX ".tmp"
+/* Deletes that folder if it exists and belongs to this user. */
+void running_remove_beside(const char *folder);
+
 /* Returns the folders of all running clusters, sorted and terminated by NULL. The caller frees them with
  * running_free(). Removes killed supervisors from the list, and deletes their folders if the owner has exited. */
 char **running_list(void);

@@ -124,6 +124,11 @@ static bool judge_one(struct judging *j, size_t at, struct service_evidence *e, 
     int exit = v.has_timed_out ? EXIT_TIMEOUT : EXIT_DONE;
     if (service_verdict_fails(&v)) exit = EXIT_FAILED;
     if (is_final) set_result(&j->results.all[at], v.finding, exit, verdict_text(service, &v, &one->check, e->problem));
+    if (exit != EXIT_DONE && !j->results.all[at].output) {
+        const char *of_check = FIELD(one->check.result, health_result, output);
+        j->results.all[at].output =
+            xstrdup(v.finding == FINDING_CHECK_FAILED ? of_check : FIELD(v.exit, TRACE_SERVICE, output));
+    }
 
     if (is_final && !facts.knows_processes && !e->problem)
         j->results.note = "only the statuses and signals of services were checked. The processes of sessions are "
@@ -279,6 +284,7 @@ void service_results_free(struct service_results *results)
     for (size_t i = 0; i < results->n; i++) {
         free(results->all[i].name);
         free(results->all[i].text);
+        free(results->all[i].output);
         free(results->all[i].block);
     }
     free(results->all);

@@ -20,6 +20,7 @@ struct service_result {
     int exit;                     /* EXIT_DONE, EXIT_FAILED or EXIT_TIMEOUT */
     char *text;                   /* the failure, in several lines; with EXIT_DONE, a warning or NULL */
     enum service_finding finding; /* the reason for the text */
+    char *output;                 /* the end of the output of the exit or the check that has failed, or NULL */
 };
 
 struct service_results {

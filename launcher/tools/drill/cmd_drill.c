@@ -56,6 +56,8 @@ static const struct option_row option_rows[] = {
     OPT_NUMBER("instances", "N", &given.instances, 1, INSTANCES_MOST, "run the command N times at once (default: 1)"),
     OPT_TEXT("setup", "COMMAND", &given.setup,
              "run this shell command on each new ensemble, before the service starts"),
+    OPT_TEXT("load", "COMMAND", &given.load,
+             "run this shell command in a loop for each instance, with its variables, to make the service work"),
     OPT_LIST("only", "FAULTS", take_faults, &only, "inject only the faults in this comma-separated list"),
     OPT_LIST("skip", "FAULTS", take_faults, &skipped, "omit the faults in this comma-separated list"),
     OPT_LIST("ignore", "PATTERN", take_pattern, NULL,
@@ -88,6 +90,9 @@ static char *find_conflict(const struct globals *g)
     if (given.jobs > 1 && (t->first_port || t->port_base > 0))
         conflict = "-j runs several ensembles, which cannot share fixed ports; remove -j, or --port and --ports";
     if (!given.chosen) conflict = "--only and --skip leave no fault";
+    if (given.load && !given.load[strspn(given.load, " \t\n")])
+        conflict = "--load needs a command, but its value is empty";
+    if (given.load && given.instances == INSTANCES_MOST) conflict = "--load allows at most 31 instances";
     if (!*given.service.spec.argv) conflict = "a command is missing, for example: drill -- python3 worker.py";
     return conflict ? xstrdup(conflict) : service_options_problem(&given.service);
 }
@@ -103,6 +108,10 @@ static int plan_ensemble(const struct command *self)
     given.has_short_tick = !original.n && !e->topology.tick_ms && !topology_sets(&e->topology, "tickTime");
     if (given.has_short_tick) e->topology.tick_ms = SHORT_TICK_MS;
     given.has_short_tick &= !topology_sets(&e->topology, "maxSessionTimeout");
+
+    /* In production, each instance has its own address. */
+    if (!topology_sets(&e->topology, "maxClientCnxns"))
+        topology_set(&e->topology, "maxClientCnxns", "0", ORIGIN_IMPLIED);
 
     topology_drop_requirements(&e->topology);
     e->n = servers ? (size_t)servers : 3;
@@ -143,21 +152,22 @@ static void put_faults(struct bytes *b)
 const struct command cmd_drill = {
     .name = "drill",
     .args = "[--instances N] [--check COMMAND] [--] COMMAND",
-    .summary = "Test whether a running service survives ten faults.",
+    .summary = "Test whether a running service survives faults.",
     .help =
         "Starts the service on a temporary ensemble, and learns its routine: its sessions, ephemeral znodes, watches "
         "and regular requests. After each fault, the service must keep running, reconnect, pass its --check, and "
         "return to that routine. A difference is reported only if a run without a fault does not show it.\n"
         "\n"
         "Each instance gets the variables of `env`, $PSEUDO_CLUSTER_INSTANCE (1, 2, ...), its own $TMPDIR, and "
-        "$PORT, the first of ten free ports. Its standard input is open, and PYTHONUNBUFFERED is set. After a "
-        "failure, it starts on a fresh ensemble with an empty $TMPDIR.\n",
+        "$PORT, the first of ten free ports. All instances, checks, the load and the set-up share the folder "
+        "$PSEUDO_CLUSTER_SHARED. An instance's standard input is open, and PYTHONUNBUFFERED is set. After a "
+        "failure, it starts on a fresh ensemble with empty folders.\n",
     .put_rows = put_faults,
     .options = option_rows,
     .notes = "Examples\n"
              "  pseudo-cluster drill -- python3 worker.py\n"
              "  pseudo-cluster drill -j 10 --instances 2 --restart -- ./start.sh\n"
-             "  pseudo-cluster drill --check 'curl -f localhost:$PORT' -- ./start.sh\n"
+             "  pseudo-cluster drill --load 'curl localhost:$PORT' --check ./check.sh -- ./start.sh\n"
              "\n"
              "Exit codes: 0 no fault has failed, 1 a fault has failed, or a report was not written, 2 usage, 4 the "
              "service fails or ends without a fault, or each fault was omitted, 125 an ensemble did not start or has "

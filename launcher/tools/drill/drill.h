@@ -15,6 +15,7 @@ struct drill_options {
     long instances, jobs;
     long within_ms;
     const char *setup;   /* a shell command, or NULL */
+    const char *load;    /* a shell command, or NULL */
     json_t *ignored;     /* the patterns of --ignore, or NULL */
     unsigned chosen;     /* a bit for each selected fault of drill_faults.h */
     bool has_short_tick; /* the user has not chosen the tick */
@@ -31,6 +32,8 @@ struct drill_routine_line {
     const char *routine;
     int64_t sessions, ephemerals, watches;
     json_t *notes;
+    const char *idle;  /* why no work was seen, or NULL */
+    bool is_relearned; /* a run without a fault has shown that the start was unfinished */
 };
 
 #define DRILL_SURVIVED "survived"
@@ -45,6 +48,7 @@ struct drill_result_line {
 
     /* Only after a failure. */
     const char *headline, *evidence, *remedy, *before, *after, *again, *kept;
+    const char *finding; /* a hash, which is equal for failures that one explanation covers */
     json_t *differences; /* struct drill_difference */
 };
 

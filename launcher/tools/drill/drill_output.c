@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "base/text/typed.h"
 #include "base/xalloc.h"
 #include "client/shell/terminal.h"
 #include "launcher/page/report.h"
@@ -15,7 +16,11 @@
 #include "os/clock.h"
 #include "os/files/text.h"
 
-enum { SUMMARY_COLUMN = 24 };
+enum {
+    SUMMARY_COLUMN = 24,
+    FAULT_LEAST_US = 8 * US_PER_S, /* for an estimate; the first faults are the shortest ones */
+    LONG_WAIT_US = 60 * US_PER_S
+};
 
 #define NOT_TRIED "the drill stopped before this fault had a result"
 
@@ -64,16 +69,41 @@ static void put_row(struct bytes *b, const struct drill_fault *fault, const json
         bytes_printf(b, "%*sthe folder was kept: %s\n", SUMMARY_COLUMN, "", FIELD(result, drill_result_line, kept));
 }
 
+static void put_remaining_time(struct bytes *b, struct drill_output *o)
+{
+    int64_t n_done = 0, n_left = 0, took_us = 0;
+    for (size_t i = 0; i < DRILL_FAULTS; i++) {
+        n_done += o->results[i] != NULL;
+        n_left += is_chosen(o, i) && !o->results[i];
+        took_us += FIELD(o->results[i], drill_result_line, took_us);
+    }
+
+    int64_t each_us = took_us > n_done * FAULT_LEAST_US ? took_us / n_done : FAULT_LEAST_US;
+    bool is_long = n_left > o->options->jobs && n_left * each_us / o->options->jobs > LONG_WAIT_US;
+    if (!is_long || o->has_named_jobs) return;
+
+    o->has_named_jobs = true;
+    bytes_printf(b, "note: more than a minute remains. To try the faults at once, use -j %" PRId64 "\n",
+                 n_done + n_left < 16 ? n_done + n_left : 16);
+}
+
 void drill_output_take(struct drill_output *o, json_t *line)
 {
     const struct drill_fault *fault = drill_fault_named(FIELD(line, drill_result_line, fault));
-    if (!fault && o->routine) return; /* each lane reports its first routine */
+
+    /* Each lane reports its first routine, and one that it has learned again. */
+    bool is_newer =
+        FIELD(line, drill_routine_line, is_relearned) && !FIELD(o->routine, drill_routine_line, is_relearned);
+    if (!fault && o->routine && !is_newer) return;
 
     struct bytes text = {0};
     if (fault) {
         o->results[fault - drill_faults] = json_incref(line);
         put_row(&text, fault, line);
+        put_remaining_time(&text, o);
     } else {
+        if (o->routine) bytes_printf(&text, "note: the service had not finished its start. The fault is repeated\n");
+        json_decref(o->routine);
         o->routine = json_incref(line);
         put_routine(&text, line);
         bytes_printf(&text, "\n");
@@ -116,14 +146,42 @@ static void put_indented(struct bytes *b, const char *text)
     }
 }
 
+static void put_repetition(struct bytes *b, const json_t *result)
+{
+    if (FIELD_HAS(result, drill_result_line, kept))
+        bytes_printf(b, "  the folder was kept: %s\n", FIELD(result, drill_result_line, kept));
+    bytes_printf(b, "  again: %s\n", FIELD(result, drill_result_line, again));
+}
+
 static void put_failure(struct bytes *b, const struct drill_fault *fault, const json_t *result)
 {
     bytes_printf(b, "%s: %s\n", fault->title, FIELD(result, drill_result_line, headline));
     put_indented(b, FIELD(result, drill_result_line, evidence));
     put_indented(b, FIELD(result, drill_result_line, remedy));
-    if (FIELD_HAS(result, drill_result_line, kept))
-        bytes_printf(b, "  the folder was kept: %s\n", FIELD(result, drill_result_line, kept));
-    bytes_printf(b, "  again: %s\n", FIELD(result, drill_result_line, again));
+    put_repetition(b, result);
+}
+
+static bool have_same_finding(const json_t *a, const json_t *b)
+{
+    return strcmp(FIELD(a, drill_result_line, finding), FIELD(b, drill_result_line, finding)) == 0;
+}
+
+/* Explains each finding once, with the first fault that has it. */
+static void put_failures(struct bytes *b, const struct drill_output *o)
+{
+    for (size_t i = 0; i < DRILL_FAULTS; i++) {
+        bool is_explained = !has_result(o->results[i], DRILL_FAILED);
+        for (size_t k = 0; k < i; k++) is_explained |= have_same_finding(o->results[k], o->results[i]);
+        if (is_explained) continue;
+
+        bytes_printf(b, "\n");
+        put_failure(b, &drill_faults[i], o->results[i]);
+        for (size_t k = i + 1; k < DRILL_FAULTS; k++) {
+            if (!have_same_finding(o->results[k], o->results[i])) continue;
+            bytes_printf(b, "  %s has the same finding.\n", drill_faults[k].title);
+            put_repetition(b, o->results[k]);
+        }
+    }
 }
 
 static struct drill_end_line count_results(const struct drill_output *o)
@@ -139,7 +197,7 @@ static struct drill_end_line count_results(const struct drill_output *o)
 }
 
 /* Returns "6 of 10 faults survived", which the caller frees. */
-static char *sum_text(const struct drill_end_line *counts)
+static char *sum_text(const struct drill_end_line *counts, const char *idle)
 {
     struct bytes b = {0};
     int64_t untried = counts->faults - counts->survived - counts->failed - counts->omitted;
@@ -147,6 +205,7 @@ static char *sum_text(const struct drill_end_line *counts)
                  plural(counts->faults));
     if (counts->omitted) bytes_printf(&b, ", %" PRId64 " omitted", counts->omitted);
     if (untried) bytes_printf(&b, ", %" PRId64 " not tried", untried);
+    if (*idle) bytes_printf(&b, ", but %s", idle);
     return bytes_text(&b);
 }
 
@@ -246,12 +305,8 @@ int drill_output_end(struct drill_output *o)
     if (counts.survived + counts.failed == 0) drill_output_stop(o, EXIT_REFUSED, "each selected fault was omitted");
 
     struct bytes text = {0};
-    char *sum = sum_text(&counts);
-    for (size_t i = 0; i < DRILL_FAULTS; i++) {
-        if (!has_result(o->results[i], DRILL_FAILED)) continue;
-        bytes_printf(&text, "\n");
-        put_failure(&text, &drill_faults[i], o->results[i]);
-    }
+    char *sum = sum_text(&counts, FIELD(o->routine, drill_routine_line, idle));
+    put_failures(&text, o);
     if (counts.survived + counts.failed + counts.omitted > 0) bytes_printf(&text, "\n%s\n", sum);
     print_text(o, &text);
 
@@ -264,6 +319,8 @@ int drill_output_end(struct drill_output *o)
     json_t *end = OBJECT(result_line, (end, "drill"), (exit, exit));
     FIELDS_SET(end, drill_end_line, (faults, counts.faults), (survived, counts.survived), (failed, counts.failed),
                (omitted, counts.omitted));
+    if (*FIELD(o->routine, drill_routine_line, idle))
+        FIELD_SET(end, drill_routine_line, idle, FIELD(o->routine, drill_routine_line, idle));
     if (o->problem && *o->problem) result_add_failure(end, o->exit, o->problem);
     if (o->options->globals->json) talk_json(end);
     if (FIELD_HAS(end, result_line, error)) talk_end(json_incref(end));

@@ -10,6 +10,8 @@ struct drill_output {
     json_t *routine;               /* a struct drill_routine_line, or NULL */
     json_t *results[DRILL_FAULTS]; /* a struct drill_result_line for each fault that has one */
 
+    bool has_named_jobs; /* the note about the remaining time has been printed */
+
     /* Why the drill has stopped early. The text is "" if the reason has been printed. */
     int exit;
     char *problem;

@@ -10,6 +10,9 @@
 
 enum { PORTS_OFFERED = 10, BLOCK_SIZE = 20, FIRST_PORT = 10000, LEAST_ROOM = 2000, USUAL_EPHEMERAL = 32768 };
 
+/* Node's fetch() and browsers refuse this port, which is the only one above FIRST_PORT in their list. */
+enum { REFUSED_BY_FETCH = 10080 };
+
 /* Returns the end of the ports to search. If the ephemeral range leaves no room, that range cannot be avoided. */
 static long find_end(void)
 {
@@ -37,6 +40,8 @@ uint16_t instance_ports_take(struct ports *locks)
     uint64_t start = hash_u64((uint64_t)getpid()) % n_blocks;
     for (uint64_t i = 0; i < n_blocks; i++) {
         uint16_t first = (uint16_t)(FIRST_PORT + ((start + i) % n_blocks * BLOCK_SIZE));
+        if (first == REFUSED_BY_FETCH) continue;
+
         int n_locks = locks->count;
         if (ports_reserve(locks, "127.0.0.1", first + PORTS_OFFERED) && are_free(first)) return first;
         ports_release_above(locks, n_locks);

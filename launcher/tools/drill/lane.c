@@ -9,10 +9,10 @@
 #include "launcher/testing/services/service_block.h"
 #include "launcher/tools/drill/result_line.h"
 #include "os/clock.h"
+#include "os/files/folder.h"
 
 enum {
-    /* The wait for a steady routine. A service that never has one is tried with the steady parts. */
-    START_PATIENCE_US = 3 * ROUTINE_US,
+    /* The wait for a steady routine after a fault. A service that never has one is tried with the steady parts. */
     RECOVERY_PATIENCE_US = ROUTINE_US,
 
     GAP_MOST_US = 1 * US_PER_S, /* between two samples of a routine */
@@ -24,8 +24,10 @@ struct lane {
     struct sampler sampler;
     struct routine routine;             /* the last calm seconds of the open testbed */
     const struct drill_fault *previous; /* the last fault on the open testbed, or NULL */
+    struct bytes earlier;               /* the names of all faults on it, each before a comma */
     bool has_started;                   /* the service has started once */
-    int64_t calm_age_us;                /* the longest time for which a fresh service has run without a fault */
+    struct calm_run calm;               /* the last run without a fault */
+    int64_t start_age_us;               /* the age at which such a run has finished a slow start, or 0 */
 };
 
 /* --- a fresh service --- */
@@ -62,14 +64,14 @@ static bool open_lane(struct lane *l)
     struct trial_judgement calm = {0};
     if (testbed_open(&l->testbed)) {
         testbed_report_step("learning the routine");
-        trial_await_calm(&l->sampler, START_PATIENCE_US, &l->routine, &calm);
+        trial_await_start(&l->sampler, l->start_age_us, &l->routine, &calm);
     }
     if (calm.message) fail_without_fault(l, &calm);
     explain_refusal(l, true);
     trial_judgement_free(&calm);
     if (l->testbed.problem) return false;
 
-    if (!l->has_started) worker_report(routine_line_new(&l->sampler, &l->routine));
+    if (!l->has_started) worker_report(routine_line_new(&l->sampler, &l->routine, false));
     l->has_started = true;
     return true;
 }
@@ -79,6 +81,7 @@ static char *close_lane(struct lane *l, bool has_failed)
 {
     sampler_clear(&l->sampler);
     l->previous = NULL;
+    bytes_clear(&l->earlier);
     return testbed_close(&l->testbed, has_failed);
 }
 
@@ -113,29 +116,55 @@ static char *describe_instances(struct lane *l, int culprit)
 
 /* Runs the service without a fault, to see whether it differs or fails as well. Returns why that has left the judgement
  * unconfirmed, or NULL. */
-static const char *confirm(struct lane *l, struct trial_record *record, struct trial_judgement *j)
+static const char *run_without_fault(struct lane *l, const struct trial_record *record)
 {
+    const struct trial_judgement *j = record->judgement;
     if (!open_lane(l)) return j->kind == JUDGED_ROUTINE ? "not compared with a run without a fault" : NULL;
 
     testbed_report_step("%s: running the service without a fault, for a comparison", record->fault->title);
     struct trial_judgement calm = {0};
-    trial_control(&l->sampler, record->before, j, &record->dropped, &calm);
-    if (!calm.message && !l->testbed.problem) trial_await_calm(&l->sampler, RECOVERY_PATIENCE_US, &l->routine, &calm);
+    trial_control(&l->sampler, record->before, j, &l->calm, &calm);
 
     bool has_failed = calm.message != NULL;
     if (has_failed) fail_without_fault(l, &calm);
     explain_refusal(l, false);
-    if (!l->testbed.problem) l->calm_age_us = j->age_us > l->calm_age_us ? j->age_us : l->calm_age_us;
     trial_judgement_free(&calm);
     return has_failed ? "the service also fails without a fault" : NULL;
 }
 
-static void try_fault(struct lane *l, const struct drill_fault *fault)
+/* Compares a failure with a run without a fault. Returns true if that run shows, for the first time, that the start was
+ * unfinished. The lane then has a service with the complete routine. */
+static bool confirm(struct lane *l, struct trial_record *record, struct trial_judgement *j)
 {
-    if (!l->testbed.is_open && !open_lane(l)) return;
+    bool is_lazy = l->testbed.options->service.spec.is_lazy;
+    if (!calm_run_covers(&l->calm, j)) record->unconfirmed = run_without_fault(l, record);
+    if (l->testbed.problem) return false;
+
+    int64_t start_age_us = l->start_age_us ? 0 : calm_run_start_us(&l->calm, record->before, is_lazy);
+    if (start_age_us) l->start_age_us = start_age_us;
+    calm_run_acquit(&l->calm, record->before, is_lazy, j, &record->dropped);
+
+    /* A fresh service keeps the next comparison short. */
+    if (start_age_us || j->kind != JUDGED_BACK || !l->testbed.is_open) {
+        free(close_lane(l, false));
+    } else {
+        struct trial_judgement calm = {0};
+        trial_await_calm(&l->sampler, RECOVERY_PATIENCE_US, &l->routine, &calm);
+        if (calm.message) fail_without_fault(l, &calm);
+        trial_judgement_free(&calm);
+    }
+
+    if (start_age_us && open_lane(l)) worker_report(routine_line_new(&l->sampler, &l->routine, true));
+    return start_age_us && !l->testbed.problem;
+}
+
+/* Returns true if the fault has no result, because it has struck before the service had finished its start. */
+static bool try_fault(struct lane *l, const struct drill_fault *fault)
+{
+    if (!l->testbed.is_open && !open_lane(l)) return false;
     if (!services_reset_restarts(&l->testbed.ensemble, NULL)) {
         testbed_fail(&l->testbed, EXIT_NO_ENSEMBLE, xstrdup("the keeper process of an instance does not respond"));
-        return;
+        return false;
     }
 
     testbed_report_step("%s: %s", fault->title, fault->help);
@@ -151,33 +180,39 @@ static void try_fault(struct lane *l, const struct drill_fault *fault)
     if (!l->testbed.problem && !is_disturbed && j.kind == JUDGED_BACK) recover(l, fault, &j);
 
     const struct drill_fault *previous = l->previous;
+    char *earlier = xstrdup(bytes_text(&l->earlier));
     if (strike.story) l->previous = fault;
+    if (strike.story) bytes_printf(&l->earlier, "%s,", fault->name);
+    if (j.kind != JUDGED_BACK) testbed_check_servers(&l->testbed, NULL);
 
     /* A failure leaves the service in an unknown state, so the next fault gets a fresh one. */
     bool has_result = !l->testbed.problem, is_back = j.kind == JUDGED_BACK && !is_disturbed;
     char *blocks = has_result && !is_back ? describe_instances(l, j.instance ? j.instance : strike.instance) : NULL;
     char *kept = has_result && !is_back ? close_lane(l, !is_disturbed && j.kind != JUDGED_FINISHED) : NULL;
-    struct trial_record record = {l->testbed.options, fault,       previous, &strike, &before, &j,
+    struct trial_record record = {l->testbed.options, fault,       previous, earlier, &strike, &before, &j,
                                   .blocks = blocks,   .kept = kept};
 
     /* Only a fault cuts a session, but time alone can cause each other failure. */
     bool may_be_by_age = j.kind != JUDGED_BACK && j.kind != JUDGED_ABSENT && j.kind != JUDGED_HUNG;
-    bool needs_control = j.kind == JUDGED_ROUTINE || (may_be_by_age && j.age_us > l->calm_age_us);
-    if (has_result && needs_control) {
-        record.unconfirmed = confirm(l, &record, &j);
+    bool is_repeated = false;
+    if (has_result && may_be_by_age) {
+        is_repeated = confirm(l, &record, &j);
+        if (l->testbed.problem) testbed_check_servers(&l->testbed, NULL);
         has_result = l->testbed.exit != EXIT_NO_ENSEMBLE;
-        if (!l->testbed.problem && j.kind != JUDGED_BACK) free(close_lane(l, false));
     }
 
     record.took_us = clock_us() - began_us;
-    if (has_result) worker_report(result_line_new(&record));
+    if (has_result && !is_repeated) worker_report(result_line_new(&record));
+    if (kept && is_repeated) remove_tree(kept);
     free(record.dropped.all);
     free(kept);
     free(blocks);
+    free(earlier);
     free(strike.story);
     free(strike.omitted);
     trial_judgement_free(&j);
     routine_free(&before);
+    return is_repeated;
 }
 
 void lane_run(void *options)
@@ -188,9 +223,10 @@ void lane_run(void *options)
         size_t index;
         worker_report(OBJECT(drill_private_line, (is_idle, true)));
         if (!worker_receive(&index, sizeof index)) break;
-        try_fault(&l, &drill_faults[index]);
+        if (try_fault(&l, &drill_faults[index])) try_fault(&l, &drill_faults[index]);
     }
 
+    if (l.testbed.problem) testbed_check_servers(&l.testbed, NULL);
     free(close_lane(&l, l.testbed.problem != NULL));
     if (l.testbed.problem)
         worker_report(OBJECT(drill_private_line, (problem, l.testbed.problem), (exit, l.testbed.exit)));

@@ -1,16 +1,25 @@
 /* Words the routine, and the result of a fault with its evidence and its remedy. */
 #include "launcher/tools/drill/result_line.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 
 #include "base/text/quote.h"
 #include "base/xalloc.h"
 #include "launcher/system/text.h"
+#include "launcher/testing/output/client_error.h"
 #include "launcher/testing/services/service_text.h"
 #include "launcher/tools/drill/routine_text.h"
+#include "os/files/text.h"
 #include "wire/proto.h"
 
-enum { DIFFERENCES_SHOWN = 8, DIFFERENCES_LISTED = 1000, IGNORES_SHOWN = 3, SHORT_TICK_TIMEOUT_US = 10 * US_PER_S };
+enum {
+    DIFFERENCES_SHOWN = 8,
+    DIFFERENCES_LISTED = 1000,
+    IGNORES_SHOWN = 3,
+    FINDING_LINES = 3,
+    SHORT_TICK_TIMEOUT_US = 10 * US_PER_S
+};
 
 /* --- the routine --- */
 
@@ -19,11 +28,11 @@ static void add_note(json_t *notes, const char *note)
     json_array_append_new(notes, json_string(note));
 }
 
-static json_t *make_notes(const struct sampler *o, const struct routine *routine)
+static json_t *make_notes(const struct sampler *o, const char *idle)
 {
     const struct drill_options *options = o->testbed->options;
     json_t *notes = json_array();
-    if (routine_is_empty(routine)) add_note(notes, "the routine is empty, so only exits and connections are checked");
+    if (idle) add_note(notes, idle);
 
     bool may_be_shortened = o->has_other_servers && o->timeout_us == SHORT_TICK_TIMEOUT_US;
     if (options->has_short_tick && o->is_shortened)
@@ -45,14 +54,17 @@ static json_t *make_notes(const struct sampler *o, const struct routine *routine
     return notes;
 }
 
-json_t *routine_line_new(const struct sampler *o, const struct routine *routine)
+json_t *routine_line_new(const struct sampler *o, const struct routine *routine, bool is_relearned)
 {
-    struct bytes text = {0};
+    struct bytes text = {0}, idleness = {0};
     routine_put_brief(&text, routine);
+    routine_put_idleness(&idleness, routine);
+    const char *idle = routine_has_work(routine) ? NULL : bytes_text(&idleness);
     json_t *line =
         OBJECT(drill_routine_line, (routine, bytes_text(&text)), (sessions, routine_total(routine, RULE_SESSIONS)),
                (ephemerals, routine_total(routine, RULE_EPHEMERALS)), (watches, routine_total(routine, RULE_WATCH)),
-               (notes, make_notes(o, routine)));
+               (notes, make_notes(o, idle)), (idle, idle), (is_relearned, is_relearned));
+    bytes_free(&idleness);
     bytes_free(&text);
     return line;
 }
@@ -79,11 +91,23 @@ static json_t *list_differences(const struct trial_record *r, const struct routi
     return all;
 }
 
+/* Returns the last lines of the output of a failed process or check. */
+static struct slice last_lines(const struct trial_judgement *j, int n)
+{
+    const char *text = j->output ? j->output : "", *end = text + strlen(text);
+    while (end > text && strchr(" \r\n", end[-1])) end--;
+
+    const char *start = end;
+    while (start > text && (start[-1] != '\n' || --n > 0)) start--;
+    return slice_of(start, (size_t)(end - start));
+}
+
 static void put_summary(struct bytes *b, const struct trial_record *r)
 {
     const struct trial_judgement *j = r->judgement;
     if (j->kind != JUDGED_ROUTINE) {
         service_put_brief(b, j->message);
+        if (j->kind == JUDGED_CHECK && last_lines(j, 1).len > 0) bytes_printf(b, " %.*s", SLICE_ARG(last_lines(j, 1)));
         return;
     }
 
@@ -101,15 +125,15 @@ static const struct diagnosis hang = {
     "the client hangs after it has connected",
     "Do not wait for a reply in a listener or a watcher. Send the request from another thread."};
 
-static const char *remedy_for_error(int32_t error)
+static const char *remedy_for_error(const struct drill_fault *fault, int32_t error)
 {
+    bool is_new = fault->strikes == STRIKES_PROCESS;
     switch (error) {
     case ZK_NO_AUTH: return "Send the credentials on each new connection, and give them to each new client.";
-    case ZK_NO_NODE: return "Create the znode and its parents again if a request finds them missing.";
+    case ZK_NO_NODE:
+        return "Handle NoNode. Another session or an earlier attempt can have deleted the znode, and so can an expiry.";
     case ZK_BAD_VERSION: return "Read the version again after a write whose result is unknown, and after BadVersion.";
-    case ZK_NODE_EXISTS:
-        return "A create can succeed although its reply is lost, and a delete can be lost. After NodeExists, check "
-               "whether the znode is your own.";
+    case ZK_NODE_EXISTS: return client_causes[is_new ? CAUSE_OLD_EPHEMERAL : CAUSE_NODE_EXISTS].remedy;
     default: return "Handle this error, instead of sending the same request again.";
     }
 }
@@ -133,7 +157,7 @@ static struct diagnosis diagnose_routine(const struct drill_fault *fault, const 
                                       client_causes[CAUSE_SEQUENTIAL].remedy};
         return (struct diagnosis){"the service does not restore its ephemeral znode", client_causes[lost].remedy};
     case RULE_RESULTS:
-        return (struct diagnosis){"the requests of the service are refused", remedy_for_error(d->error)};
+        return (struct diagnosis){"the requests of the service are refused", remedy_for_error(fault, d->error)};
     case RULE_WATCH:
     case RULE_WATCHERS:
         return (struct diagnosis){"the service does not set its watch again", client_causes[CAUSE_LOST_WATCH].remedy};
@@ -145,8 +169,25 @@ static struct diagnosis diagnose_routine(const struct drill_fault *fault, const 
     }
 }
 
+/* Returns the server's error that the output names last, or 0 if there is none or a lost connection follows it. */
+static int32_t rejection_in(const char *output)
+{
+    static const int32_t codes[] = {ZK_NODE_EXISTS, ZK_NO_NODE, ZK_BAD_VERSION};
+    int32_t found = 0;
+    for (struct slice rest = slice_str(output ? output : ""), line; text_line(&rest, &line);) {
+        struct slice type = slice_of(line.p, 0);
+        while (type.len < line.len && line.p[type.len] != ':') type.len++;
+        if (client_error_of_type(type) || client_error_of_text(line)) found = 0;
+        for (size_t i = 0; i < sizeof codes / sizeof *codes; i++)
+            if (client_error_is_rejection(line, codes[i])) found = codes[i];
+    }
+    return found;
+}
+
 static struct diagnosis diagnose(const struct drill_fault *fault, const struct trial_judgement *j)
 {
+    if (j->kind == JUDGED_EXITED && rejection_in(j->output))
+        return (struct diagnosis){"the service exits", remedy_for_error(fault, rejection_in(j->output))};
     if (j->kind == JUDGED_EXITED)
         return (struct diagnosis){"the service exits", client_causes[fault->after_exit].remedy};
     if (j->kind == JUDGED_HUNG) return hang;
@@ -156,6 +197,11 @@ static struct diagnosis diagnose(const struct drill_fault *fault, const struct t
 
     struct diagnosis found = {"the service does not reconnect", NULL};
     if (j->kind == JUDGED_ROUTINE) found = diagnose_routine(fault, &j->differences.all[0]);
+
+    /* A client without its credentials cannot restore anything else. */
+    for (size_t i = 0; i < j->differences.n; i++)
+        if (j->differences.all[i].error == ZK_NO_AUTH) found = diagnose_routine(fault, &j->differences.all[i]);
+
     if (!found.remedy && fault->after_absence == CAUSE_NONE)
         found.remedy = "Pass all servers of $ZOOKEEPER_CONNECT to the client.";
     if (!found.remedy) found.remedy = client_causes[fault->after_absence].remedy;
@@ -172,21 +218,21 @@ static void put_options(struct bytes *b, const struct trial_record *r)
     if (j->kind == JUDGED_ABSENT && !spec->is_lazy)
         bytes_printf(b, " If the service connects only on demand, use --lazy.");
 
-    size_t n = 0;
-    for (size_t i = 0; i < j->differences.n && n < IGNORES_SHOWN; i++) {
-        if (j->differences.all[i].item->rule != RULE_WATCH) continue;
-        bytes_printf(b,
-                     n++ ? " --ignore " : " If the service sets a watch only on demand, as for a cache, use --ignore ");
+    /* --ignore would also hide the other differences under its path. */
+    bool are_watches = j->differences.n > 0;
+    for (size_t i = 0; i < j->differences.n; i++)
+        are_watches &=
+            j->differences.all[i].item->rule == RULE_WATCH || j->differences.all[i].item->rule == RULE_WATCHERS;
+    if (!are_watches) return;
 
+    /* A line that begins with a blank is not wrapped. */
+    bytes_printf(b, " If the service sets a watch only on demand, as for a cache, use:\n ");
+    for (size_t i = 0; i < j->differences.n && i < IGNORES_SHOWN; i++) {
         /* In --ignore, a '*' matches any text, so this pattern would match the paths of other rules. */
         const struct routine_item *item = j->differences.all[i].item;
+        bytes_printf(b, " --ignore ");
         put_word(b, strncmp(item->key, "/*", 2) == 0 ? item->example : item->key);
     }
-    if (n > 0) bytes_printf(b, ".");
-
-    const struct routine_difference *first = j->differences.n ? j->differences.all : NULL;
-    if (first && first->item->rule == RULE_EPHEMERALS && first->found > first->expected)
-        bytes_printf(b, " If a job creates such a znode only for a while, exclude its path with --ignore.");
 }
 
 static void put_evidence(struct bytes *b, const struct trial_record *r)
@@ -217,6 +263,17 @@ static void put_evidence(struct bytes *b, const struct trial_record *r)
     bytes_printf(b, "%s", r->blocks ? r->blocks : "");
 }
 
+/* Returns the field `finding`, which the caller frees. It omits the ids and times, which differ in each run. */
+static char *name_finding(const struct trial_judgement *j, const char *headline, const char *remedy)
+{
+    const struct slice output = last_lines(j, FINDING_LINES);
+    uint64_t hash = hash_bytes(hash_bytes(0, headline, strlen(headline)), remedy, strlen(remedy));
+    hash = hash_bytes(hash, output.p, (size_t)output.len);
+    for (size_t i = 0; i < j->differences.n; i++)
+        hash = hash_u64(hash + j->differences.all[i].item->id + (uint64_t)j->differences.all[i].error);
+    return xasprintf("%016" PRIx64, hash);
+}
+
 static void add_failure(json_t *line, const struct trial_record *r)
 {
     const struct diagnosis diagnosis = diagnose(r->fault, r->judgement);
@@ -227,16 +284,19 @@ static void add_failure(json_t *line, const struct trial_record *r)
     routine_put_lines(&before, r->before);
     routine_put_lines(&after, &r->judgement->after);
 
-    char *only = xasprintf(" --only %s", r->fault->name), *again = again_line(&r->options->again, only);
-    FIELDS_SET(line, drill_result_line, (headline, diagnosis.headline), (evidence, bytes_text(&evidence)),
-               (remedy, bytes_text(&remedy)), (differences, list_differences(r, &r->judgement->differences)),
-               (before, bytes_text(&before)), (after, bytes_text(&after)), (again, again));
+    char *only = xasprintf(" --only %s%s", r->earlier, r->fault->name), *again = again_line(&r->options->again, only);
+    char *finding = name_finding(r->judgement, diagnosis.headline, bytes_text(&remedy));
+    FIELDS_SET(line, drill_result_line, (finding, finding), (headline, diagnosis.headline),
+               (evidence, bytes_text(&evidence)), (remedy, bytes_text(&remedy)),
+               (differences, list_differences(r, &r->judgement->differences)), (before, bytes_text(&before)),
+               (after, bytes_text(&after)), (again, again));
 
     bytes_free(&evidence);
     bytes_free(&remedy);
     bytes_free(&before);
     bytes_free(&after);
     free(again);
+    free(finding);
     free(only);
 }
 

@@ -5,13 +5,14 @@
 #include "launcher/tools/drill/trial.h"
 
 /* Returns the line with the first routine, and with notes about what cannot be checked. */
-json_t *routine_line_new(const struct sampler *o, const struct routine *routine);
+json_t *routine_line_new(const struct sampler *o, const struct routine *routine, bool is_relearned);
 
 /* All pointers are borrowed. */
 struct trial_record {
     const struct drill_options *options;
     const struct drill_fault *fault;
     const struct drill_fault *previous; /* on the same ensemble, or NULL */
+    const char *earlier;                /* the names of all such faults, each before a comma */
     const struct strike *strike;
     const struct routine *before;
     const struct trial_judgement *judgement;

@@ -6,6 +6,10 @@
 #include "base/xalloc.h"
 #include "control/request_trace.h"
 
+/* The keys of RULE_TRAFFIC. */
+#define SENT      "sent"
+#define SUCCEEDED "succeeded"
+
 enum {
     /* Requests are regular if they span this time, which a burst after a reconnect does not. */
     REGULAR_SPAN_US = 1500 * 1000,
@@ -46,7 +50,7 @@ const char *routine_rule_name(enum routine_rule rule)
 
 bool routine_rule_is_about_requests(enum routine_rule rule)
 {
-    bool is_about_kinds = rule == RULE_KIND || rule == RULE_RESULTS;
+    bool is_about_kinds = rule == RULE_KIND || rule == RULE_RESULTS || rule == RULE_TRAFFIC;
     return is_about_kinds || rule == RULE_TURNS || rule == RULE_WRITERS || rule == RULE_SENDERS || rule == RULE_JOBS;
 }
 
@@ -219,6 +223,8 @@ void sample_add_write(struct routine_sample *s, int64_t session, int instance, s
 void sample_add_results(struct routine_sample *s, int32_t op, struct slice path, int64_t sent, int64_t succeeded,
                         int32_t error)
 {
+    sample_add(s, RULE_TRAFFIC, 0, SLICE_OF(SENT));
+    if (succeeded > 0) sample_add(s, RULE_TRAFFIC, 0, SLICE_OF(SUCCEEDED));
     if (succeeded > 0) sample_add_named(s, RULE_RESULTS, 0, request_op_word(op), path);
 
     struct sighting *seen = sample_add_named(s, RULE_KIND, 0, request_op_word(op), path);
@@ -448,6 +454,7 @@ bool routine_item_is_expected(const struct routine_item *item)
     switch (item->rule) {
     case RULE_SILENT:
     case RULE_KIND:
+    case RULE_TRAFFIC:
     case RULE_JOBS: return false;
     case RULE_RESULTS:
     case RULE_WATCH:
@@ -464,6 +471,33 @@ size_t routine_count(const struct routine *r, enum routine_rule rule)
     size_t n = 0;
     for (size_t i = 0; i < r->n; i++) n += r->items[i].rule == rule && routine_item_is_expected(&r->items[i]);
     return n;
+}
+
+/* Returns true if an item is regular, or is in each sample. */
+static bool has_lasting(const struct routine *r, enum routine_rule rule, const char *key)
+{
+    const struct routine_item *item = map_get(&r->index, id_of_item(rule, slice_str(key)));
+    return item && item->least > 0;
+}
+
+bool routine_has_lasting_session(const struct routine *r)
+{
+    return has_lasting(r, RULE_SESSIONS, "");
+}
+
+bool routine_has_traffic(const struct routine *r)
+{
+    return has_lasting(r, RULE_TRAFFIC, SENT);
+}
+
+bool routine_has_work(const struct routine *r)
+{
+    for (const struct routine_item *item = r->items; item < r->items + r->n; item++) {
+        /* Curator watches /zookeeper/config by itself. */
+        bool is_own_watch = item->rule == RULE_WATCH && !path_is_within(slice_str(item->key), SLICE_OF("/zookeeper"));
+        if (is_own_watch || item->rule == RULE_EPHEMERALS) return true;
+    }
+    return has_lasting(r, RULE_TRAFFIC, SUCCEEDED);
 }
 
 struct routine_item routine_counterpart(const struct routine *r, const struct routine_item *item)

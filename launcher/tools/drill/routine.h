@@ -26,6 +26,7 @@ enum { ROUTINE_US = 4000 * 1000 };
     R(SENDERS, "senders")       /* at least this number of sessions send requests regularly */                         \
     R(NAME, "ephemerals")       /* the ephemeral znodes with one pattern, if the number under their parent varies */   \
     R(KIND, "kinds")            /* an operation with a pattern, over all instances; it is never a difference */        \
+    R(TRAFFIC, "traffic")       /* all requests together, and those that succeed; it is never a difference */          \
     R(JOBS, "jobs")             /* the pairs of a session and a path with regular requests; it is never a difference */
 
 #define RULE_ENUM(id, name) RULE_##id,
@@ -69,7 +70,7 @@ void sample_free(struct routine_sample *s);
 
 struct routine_item {
     enum routine_rule rule;
-    uint64_t id;   /* the hash of the rule and the key */
+    uint64_t id; /* the hash of the rule and the key */
 
     /* The pattern of a path, or "". RULE_EPHEMERALS has that of the parent, and RULE_TURNS has the path. For RULE_KIND
      * and RULE_RESULTS, the operation precedes the pattern, as in "set /offsets". */
@@ -107,6 +108,12 @@ const char *routine_kind_pattern(const struct routine_item *kind);
 bool routine_item_is_expected(const struct routine_item *item);
 /* Returns the number of expected items of a rule. */
 size_t routine_count(const struct routine *r, enum routine_rule rule);
+/* Returns true if each sample has a session. */
+bool routine_has_lasting_session(const struct routine *r);
+/* Returns true if the sessions together send requests regularly, even if each of them is short. */
+bool routine_has_traffic(const struct routine *r);
+/* Returns true if there is an ephemeral znode, a watch outside /zookeeper, or a regular request that succeeds. */
+bool routine_has_work(const struct routine *r);
 /* Returns the counterpart of an item in another routine. If there is none, the numbers of the result are 0. */
 struct routine_item routine_counterpart(const struct routine *r, const struct routine_item *item);
 

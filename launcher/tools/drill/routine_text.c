@@ -108,6 +108,28 @@ void routine_put_lines(struct bytes *b, const struct routine *r)
     put_routine(b, r, &lines);
 }
 
+static void put_refusal(struct bytes *b, const struct routine_item *kind, int32_t error)
+{
+    bytes_printf(b, "each `");
+    put_path(b, kind, lines.path_bytes);
+    bytes_printf(b, "` is refused with %s", zk_error_text(error));
+}
+
+void routine_put_idleness(struct bytes *b, const struct routine *r)
+{
+    const struct routine_item *refused = NULL;
+    for (const struct routine_item *item = r->items; item < r->items + r->n; item++)
+        if (item->error && item->succeeded == 0 && (!refused || item->sent > refused->sent)) refused = item;
+
+    bytes_printf(b, "no work was seen");
+    if (refused) {
+        bytes_printf(b, ": ");
+        put_refusal(b, refused, refused->error);
+    } else {
+        bytes_printf(b, ". To make the service work, use --load and --check");
+    }
+}
+
 /* --- differences --- */
 
 static bool is_child(const char *pattern, const char *parent)
@@ -164,11 +186,7 @@ void routine_put_difference(struct bytes *b, const struct routine_difference *d,
                      d->found == 1 ? "es" : "");
         put_path(b, d->item, lines.path_bytes);
         break;
-    case RULE_RESULTS:
-        bytes_printf(b, "each `");
-        put_path(b, d->item, lines.path_bytes);
-        bytes_printf(b, "` is refused with %s", zk_error_text(d->error));
-        break;
+    case RULE_RESULTS: put_refusal(b, d->item, d->error); break;
     case RULE_TURNS:
         bytes_printf(b, "%" PRId64 " instances send writes to ", d->found);
         put_path(b, d->item, lines.path_bytes);

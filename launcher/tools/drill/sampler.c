@@ -7,7 +7,7 @@
 #include "base/text/typed.h"
 #include "base/xalloc.h"
 #include "control/request_trace.h"
-#include "launcher/cluster/members/sessions.h"
+#include "launcher/cluster/members/client_processes.h"
 #include "launcher/protocol/services.h"
 #include "launcher/system/platform.h"
 #include "os/clock.h"
@@ -60,14 +60,36 @@ static void find_instance(struct sampler *s, const struct connection *c, const j
     }
 }
 
+bool sampler_is_of_load(const struct sampler *s, int64_t session)
+{
+    return map_get(&s->load, (uint64_t)session) != NULL;
+}
+
+/* The counts also have the processes that have exited, which is usual for a load. */
+static void find_load(struct sampler *s, const struct sessions *all, const struct request_counts *counts)
+{
+    struct client_processes load =
+        client_processes_find((struct client_word){CLIENT_BY_SERVICE, LOAD_NAME}, all, counts);
+    connections_each(c, all)
+        if (client_processes_contain(&load, c->pid, "")) map_put(&s->load, (uint64_t)c->session, s);
+    usage_each(process, &counts->processes)
+        if (client_processes_contain(&load, process->number, "")) map_put(&s->load, (uint64_t)process->session, s);
+    client_processes_free(&load);
+}
+
 static void take_services(struct sampler *s, const json_t *services)
 {
     s->ended = 0;
     for (size_t i = json_array_size(services); i-- > 0;) {
         const json_t *service = json_array_get(services, i);
         int instance = testbed_instance_of(s->testbed, FIELD(service, status_service, id));
-        if (instance && !service_state_is_alive(service_state_of(service))) s->ended = instance;
         s->is_unsettled |= service_state_of(service) == SERVICE_STARTING;
+        if (!instance) continue;
+
+        if (!service_state_is_alive(service_state_of(service))) s->ended = instance;
+        pid_t pid = (pid_t)FIELD(service, status_service, pid);
+        if (pid && s->pids[instance] && pid != s->pids[instance]) s->restarted_us = s->at_us;
+        if (pid) s->pids[instance] = pid;
     }
 }
 
@@ -86,7 +108,7 @@ static void take_connections(struct sampler *s, struct routine_sample *sample, c
     connections_each(c, all) {
         /* A session that moves can be listed by two servers. */
         uint64_t id = (uint64_t)c->session;
-        if (map_put(connected, id, s)) continue;
+        if (sampler_is_of_load(s, c->session) || map_put(connected, id, s)) continue;
 
         find_instance(s, c, all->services);
         const struct sampled_session *then = map_get(&earlier, id);
@@ -113,7 +135,8 @@ static void take_connections(struct sampler *s, struct routine_sample *sample, c
     usage_each(item, &all->live) map_put(&s->live, (uint64_t)item->session, s);
     usage_each(item, &all->disconnected) {
         bool owns_znodes = usage_list_of(&all->ephemerals, item->session).n > 0;
-        s->is_unsettled |= owns_znodes || map_get(&s->lasting, (uint64_t)item->session);
+        if (!sampler_is_of_load(s, item->session))
+            s->is_unsettled |= owns_znodes || map_get(&s->lasting, (uint64_t)item->session);
     }
 }
 
@@ -193,24 +216,23 @@ static void set_mark(struct sampler *s)
     map_free(&s->counts);
 }
 
-/* Adds the counters that have grown since the last look. */
-static void take_requests(struct sampler *s, struct routine_sample *sample)
+static void read_counts(struct sampler *s, struct request_counts *counts)
 {
-    if (!s->has_baseline) {
-        set_mark(s);
-        return;
-    }
+    /* Without exact counts, only the processes of --load are needed, and the counters must not pile up. */
+    if (!s->has_baseline || s->lacks_requests) set_mark(s);
 
-    struct request_counts counts;
     char *why = NULL;
-    if (request_counts_read_since(&counts, s->testbed->ensemble.cluster.dir, COUNTS_MARK, &why) != 0)
+    if (request_counts_read_since(counts, s->testbed->ensemble.cluster.dir, COUNTS_MARK, &why) != 0)
         testbed_fail(s->testbed, EXIT_NO_ENSEMBLE, why);
-    s->lacks_requests |= counts.uncounted.n > 0;
+    s->lacks_requests |= counts->uncounted.n > 0;
+}
 
-    usage_each(counter, &counts.requests) take_counter(s, sample, counter);
-
-    if (counts.requests.n > COUNTERS_MOST) set_mark(s);
-    request_counts_free(&counts);
+/* Adds the counters that have grown since the last look. */
+static void take_requests(struct sampler *s, struct routine_sample *sample, const struct request_counts *counts)
+{
+    usage_each(counter, &counts->requests)
+        if (!sampler_is_of_load(s, counter->session)) take_counter(s, sample, counter);
+    if (counts->requests.n > COUNTERS_MOST) set_mark(s);
 }
 
 /* --- looks --- */
@@ -240,9 +262,13 @@ static void take_sample(struct sampler *s, const struct sessions *all)
 {
     struct routine_sample sample = {.at_us = s->at_us, .instances = (int)s->testbed->options->instances};
     struct map connected = {0};
+    struct request_counts counts;
+    read_counts(s, &counts);
+    if (s->testbed->options->load) find_load(s, all, &counts);
     take_connections(s, &sample, all, &connected);
     take_znodes(s, &sample, all, &connected);
-    if (!s->lacks_requests) take_requests(s, &sample);
+    if (s->has_baseline && !s->lacks_requests) take_requests(s, &sample, &counts);
+    request_counts_free(&counts);
     map_free(&connected);
 
     if (s->has_baseline)
@@ -266,6 +292,7 @@ bool sampler_look(struct sampler *s)
     if (!end) return testbed_fail(s->testbed, EXIT_NO_ENSEMBLE, xstrdup("the ensemble has stopped"));
 
     const struct cluster_status status = cluster_status_in(end);
+    testbed_check_servers(s->testbed, &status);
     struct sessions sessions;
     sessions_read(&sessions, &s->testbed->ensemble.cluster, &status);
     s->has_other_servers = s->testbed->owner.cluster.apaches != 0;
@@ -289,6 +316,14 @@ bool sampler_look(struct sampler *s)
     return !s->testbed->problem;
 }
 
+void sampler_skip_gap(struct sampler *s)
+{
+    int64_t gap_us = clock_us() - s->at_us;
+    for (size_t i = 0; i < s->n_samples; i++) s->samples[i].at_us += gap_us;
+    s->has_baseline = false;
+    s->at_us = s->valid_us = s->at_us + gap_us;
+}
+
 void sampler_restart(struct sampler *s)
 {
     while (s->n_samples > 0) sample_free(&s->samples[--s->n_samples]);
@@ -298,7 +333,7 @@ void sampler_restart(struct sampler *s)
 
 bool sampler_is_complete(const struct sampler *s)
 {
-    bool is_current = s->n_samples >= SAMPLES_LEAST && s->valid_us == s->at_us;
+    bool is_current = s->has_baseline && s->n_samples >= SAMPLES_LEAST && s->valid_us == s->at_us;
     return is_current && s->at_us - s->samples[0].at_us >= ROUTINE_US;
 }
 
@@ -316,6 +351,7 @@ void sampler_clear(struct sampler *s)
     usage_list_free(&s->ephemerals);
     map_free(&s->live);
     map_free(&s->lasting);
+    map_free(&s->load);
     map_free(&s->instances);
     map_free(&s->counts);
     *s = (struct sampler){.testbed = s->testbed};

@@ -1,7 +1,7 @@
 /* Takes the samples of a routine from the servers of a testbed, and follows the sessions and processes of the service.
  *
- * The ensemble is private, so each session belongs to the service unless it is one of the launcher. A check runs only
- * between two series of samples, and its processes are gone afterwards, so its sessions are never connected in one. */
+ * The ensemble is private, so each session belongs to the service unless it is one of the launcher or of --load. A
+ * check runs only between two looks, and its processes are gone afterwards, so its sessions are in no sample. */
 #ifndef LAUNCHER_SAMPLER_H
 #define LAUNCHER_SAMPLER_H
 
@@ -29,25 +29,32 @@ struct sampler {
     struct sampled_session *connected;
     size_t n_connected;
     struct usage_list watches, ephemerals; /* those that count in a sample; the lists are not merged */
-    struct map live;   /* the keys are the sessions that have not ended */
+    struct map live;                       /* the keys are the sessions that have not ended */
     bool is_unsettled; /* an instance is restarting, or a session may still expire, reconnect, or send its first ping */
 
     /* All looks. */
-    int64_t timeout_us;     /* the longest timeout of a session, or 0 */
-    int64_t hung_us;        /* the last look at a session that was silent for most of its timeout, or 0 */
-    bool is_shortened;      /* a session has requested a longer timeout than it has got */
-    bool lacks_requests;    /* a server does not count requests, or no longer records their exact paths */
-    bool has_other_servers; /* they run Apache ZooKeeper */
-    struct map lasting;     /* the keys are the sessions that were connected in two successive looks */
-    struct map instances;   /* session -> its struct instance in the testbed */
-    struct map counts;      /* the hash of a counter of requests -> its last value; the next key has its successes */
-    int64_t valid_us;       /* the last look at which all servers answered */
+    int64_t timeout_us;             /* the longest timeout of a session, or 0 */
+    int64_t hung_us;                /* the last look at a session that was silent for most of its timeout, or 0 */
+    int64_t restarted_us;           /* the last look that found a new process of an instance, or 0 */
+    pid_t pids[INSTANCES_MOST + 1]; /* the last process of each instance */
+    struct map load;                /* the keys are the known sessions of --load */
+    bool is_shortened;              /* a session has requested a longer timeout than it has got */
+    bool lacks_requests;            /* a server does not count requests, or no longer records their exact paths */
+    bool has_other_servers;         /* they run Apache ZooKeeper */
+    struct map lasting;             /* the keys are the sessions that were connected in two successive looks */
+    struct map instances;           /* session -> its struct instance in the testbed */
+    struct map counts; /* the hash of a counter of requests -> its last value; the next key has its successes */
+    int64_t valid_us;  /* the last look at which all servers answered */
 };
 
 /* Waits for a moment, and looks at the servers. Returns false after testbed_fail(). */
 bool sampler_look(struct sampler *s);
 /* Returns the instance of a session, or 0 if it is unknown. */
 int sampler_instance_of(const struct sampler *s, int64_t session);
+/* Returns true if a look has found that the session belongs to --load. */
+bool sampler_is_of_load(const struct sampler *s, int64_t session);
+/* Keeps the samples, but omits the time and the requests since the last look, for example those of a check. */
+void sampler_skip_gap(struct sampler *s);
 /* Drops the samples, because something has disturbed the service. */
 void sampler_restart(struct sampler *s);
 /* Returns true if the samples are enough for a routine. */

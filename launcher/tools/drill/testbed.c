@@ -5,12 +5,15 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/xalloc.h"
 #include "launcher/cli/access.h"
 #include "launcher/cli/fault_command.h"
 #include "launcher/cluster/cluster_status.h"
 #include "launcher/cluster/members/client_processes.h"
+#include "launcher/cluster/running.h"
 #include "launcher/protocol/services.h"
 #include "launcher/system/text.h"
 #include "launcher/testing/harness/guard.h"
@@ -21,6 +24,8 @@
 #include "os/files/folder.h"
 #include "os/files/text.h"
 #include "os/process/child.h"
+
+#define SHARED_FOLDER "shared"
 
 enum {
     COMMAND_WITHIN_MS = 300 * 1000, /* a start of Apache ZooKeeper on a busy machine needs much of this */
@@ -36,6 +41,22 @@ bool testbed_fail(struct testbed *t, int exit, char *problem)
         t->problem = problem;
     }
     return false;
+}
+
+void testbed_check_servers(struct testbed *t, const struct cluster_status *status)
+{
+    json_t *end = status || !t->is_open ? NULL : cluster_handle_status(&t->ensemble);
+    const struct cluster_status now = status ? *status : cluster_status_in(end);
+    servers_each(server, &now) {
+        if (server->state != SERVER_CRASHED) continue;
+
+        free(t->problem);
+        t->exit = EXIT_NO_ENSEMBLE;
+        t->problem = xasprintf("the ensemble has failed, because %s has %s%s%s", server->name, server->state_text,
+                               *server->last_words ? ": " : "", server->last_words);
+        break;
+    }
+    json_decref(end);
 }
 
 void testbed_report_step(const char *format, ...)
@@ -114,6 +135,34 @@ void testbed_order(struct testbed *t, const char *verb, int instance)
 
 /* --- variables --- */
 
+/* Creates a folder of the service. Returns its path, which the caller frees, or NULL after testbed_fail(). */
+static char *create_folder(struct testbed *t, const char *name)
+{
+    /* Root can become any user, so its folders are open like /tmp. */
+    char *path = xasprintf("%s/%s", t->folders, name);
+    if (mkdir(path, 0700) == 0 && chmod(path, geteuid() == 0 ? 01777 : 0755) == 0) return path;
+
+    testbed_fail(t, EXIT_NO_ENSEMBLE, xasprintf("cannot create the folder %s: %s", path, strerror(errno)));
+    free(path);
+    return NULL;
+}
+
+/* The folder of the cluster is private, but a service can change its user. So its folders lie beside that one, below a
+ * random name that other users cannot list. */
+static bool create_folders(struct testbed *t)
+{
+    char *beside = xasprintf("%s" BESIDE_SUFFIX, t->ensemble.cluster.dir);
+    t->folders = xasprintf("%s/XXXXXX", beside);
+    bool exists = mkdir(beside, 0700) == 0 && chmod(beside, 0711) == 0;
+    exists = exists && mkdtemp(t->folders) && chmod(t->folders, 0711) == 0;
+    if (!exists)
+        testbed_fail(t, EXIT_NO_ENSEMBLE, xasprintf("cannot create the folder %s: %s", beside, strerror(errno)));
+    free(beside);
+
+    if (exists) free(create_folder(t, SHARED_FOLDER));
+    return !t->problem;
+}
+
 /* Returns the variables of an instance, or those of --setup for the number 0; a new reference. Returns NULL after
  * testbed_fail(). */
 static json_t *make_variables(struct testbed *t, int number)
@@ -125,19 +174,24 @@ static json_t *make_variables(struct testbed *t, int number)
         return NULL;
     }
 
-    char *folder = xasprintf("%s/tmp/%d", t->ensemble.cluster.dir, number);
-    if (folder_create(folder) != 0) {
-        testbed_fail(t, EXIT_NO_ENSEMBLE, xasprintf("cannot create the folder %s: %s", folder, strerror(errno)));
-        free(folder);
-        return NULL;
-    }
+    char *name = xasprintf("%d", number), *folder = create_folder(t, name);
+    free(name);
+    if (!folder) return NULL;
 
-    json_t *variables = json_array();
-    service_add_variable(variables, xasprintf("TMPDIR=%s", folder));
-    service_add_variable(variables, xstrdup("PYTHONUNBUFFERED=1"));
-    if (number) service_add_variable(variables, xasprintf("PSEUDO_CLUSTER_INSTANCE=%d", number));
-    if (number) service_add_variable(variables, xasprintf("PORT=%d", instance->port));
-    json_array_extend(variables, t->options->service.variables);
+    char *own[] = {xasprintf("TMPDIR=%s", folder), xasprintf("PSEUDO_CLUSTER_SHARED=%s/" SHARED_FOLDER, t->folders),
+                   xstrdup("PYTHONUNBUFFERED=1"), number ? xasprintf("PSEUDO_CLUSTER_INSTANCE=%d", number) : NULL,
+                   number ? xasprintf("PORT=%d", instance->port) : NULL};
+    json_t *variables = json_array(), *given = t->options->service.variables;
+    for (size_t i = 0; i < sizeof own / sizeof *own && own[i]; i++) {
+        bool is_given = false;
+        for (size_t k = 0; k < json_array_size(given); k++)
+            is_given |= strncmp(json_string_value(json_array_get(given, k)), own[i], strcspn(own[i], "=") + 1) == 0;
+        if (is_given)
+            free(own[i]);
+        else
+            service_add_variable(variables, own[i]);
+    }
+    json_array_extend(variables, given);
     free(folder);
     return variables;
 }
@@ -208,11 +262,13 @@ int testbed_instance_of(const struct testbed *t, int64_t id)
     return number;
 }
 
-static bool launch_instance(struct testbed *t, int number)
+/* Adds the variables of the instance to an array. */
+static bool launch_instance(struct testbed *t, int number, json_t *all_variables)
 {
     struct service_options service = t->options->service;
     service.variables = make_variables(t, number);
     if (!service.variables) return false;
+    json_array_append(all_variables, service.variables);
 
     char *name = xasprintf(INSTANCE_NAME, number), *why = NULL;
     service.spec.name = name;
@@ -224,6 +280,35 @@ static bool launch_instance(struct testbed *t, int number)
     return exit == EXIT_DONE || testbed_fail(t, EXIT_REFUSED, why);
 }
 
+/* Starts a loop for each instance. Its arguments are the variables in which the instances differ, and "" after those of
+ * each instance. The variables of --env are the same for all, so they appear in no command line. */
+static void launch_load(struct testbed *t, const json_t *all_variables)
+{
+    static char script[] = "for word; do if [ \"$word\" ]; then export \"$word\"; else"
+                           " while :; do /bin/sh -c \"$0\"; sleep 0.1; done & fi; done; wait";
+    json_t *first = json_array_get(all_variables, 0);
+    char **argv = (char **)xcalloc((json_array_size(all_variables) * (json_array_size(first) + 1)) + 5, sizeof *argv);
+    size_t n = 0;
+    argv[n++] = "/bin/sh";
+    argv[n++] = "-c";
+    argv[n++] = script;
+    argv[n++] = (char *)t->options->load;
+    for (size_t i = 0; i < json_array_size(all_variables); i++) {
+        for (size_t k = 0; k < json_array_size(first); k++) {
+            const json_t *variable = json_array_get(json_array_get(all_variables, i), k);
+            if (!json_equal(variable, json_array_get(first, k))) argv[n++] = (char *)json_string_value(variable);
+        }
+        argv[n++] = "";
+    }
+
+    const struct service_options load = {.spec = {LOAD_NAME, argv, t->options->service.spec.folder, .is_lazy = true},
+                                         .variables = first};
+    int64_t id = 0;
+    char *why = NULL;
+    if (service_launch(&t->ensemble, &load, &id, &why) != EXIT_DONE) testbed_fail(t, EXIT_NO_ENSEMBLE, why);
+    free((void *)argv);
+}
+
 /* All instances start before the first wait, because an instance may need the others to become ready. */
 static bool start_instances(struct testbed *t)
 {
@@ -232,7 +317,10 @@ static bool start_instances(struct testbed *t)
     ready_list_sessions(&earlier, &t->ensemble);
     t->has_instances = true;
     t->globals.started_us = clock_us();
-    for (int number = 1; number <= o->instances && !t->problem; number++) launch_instance(t, number);
+    json_t *variables = json_array();
+    for (int number = 1; number <= o->instances && !t->problem; number++) launch_instance(t, number, variables);
+    if (o->load && !t->problem) launch_load(t, variables);
+    json_decref(variables);
 
     for (int number = 1; number <= o->instances && !t->problem; number++) {
         testbed_report_step("waiting until instance %d is ready", number);
@@ -272,7 +360,7 @@ static bool start_ensemble(struct testbed *t)
 
 bool testbed_open(struct testbed *t)
 {
-    return start_ensemble(t) && (!t->options->setup || run_setup(t)) && start_instances(t);
+    return start_ensemble(t) && create_folders(t) && (!t->options->setup || run_setup(t)) && start_instances(t);
 }
 
 char *testbed_close(struct testbed *t, bool has_failed)
@@ -289,6 +377,13 @@ char *testbed_close(struct testbed *t, bool has_failed)
     t->owner.keep = has_failed && t->options->keep;
     char *kept = t->owner.keep ? xstrdup(t->owner.cluster.dir) : NULL;
     if (kept) worker_report(OBJECT(drill_private_line, (keeps, kept)));
+    char *kept_folders = cluster_path(&t->owner.cluster, "tmp");
+    if (kept && t->folders) rename(t->folders, kept_folders);
+    running_remove_beside(t->owner.cluster.dir);
+    free(kept_folders);
+    free(t->folders);
+    t->folders = NULL;
+
     t->options->ensemble.topology = t->owner.cluster.topology;
     t->owner.cluster.topology = (struct topology){0};
     cluster_handle_close(&t->owner);

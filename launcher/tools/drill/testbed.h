@@ -2,6 +2,7 @@
 #ifndef LAUNCHER_TESTBED_H
 #define LAUNCHER_TESTBED_H
 
+#include "launcher/cluster/cluster_status.h"
 #include "launcher/cluster/network/ports.h"
 #include "launcher/testing/harness/worker.h"
 #include "launcher/tools/drill/drill.h"
@@ -9,6 +10,8 @@
 
 /* The name of an instance as a service, as a format for its number. */
 #define INSTANCE_NAME "instance-%d"
+/* The name of the one service that runs --load for all instances. */
+#define LOAD_NAME "drill-load"
 
 struct instance {
     int64_t id; /* of the service */
@@ -27,6 +30,7 @@ struct testbed {
 
     struct instance instances[INSTANCES_MOST + 1]; /* by number */
     struct ports port_locks;
+    char *folders;         /* it contains each $TMPDIR, and $PSEUDO_CLUSTER_SHARED */
     struct worker setup;   /* the guard of --setup, which can leave processes running */
     int64_t start_took_us; /* until all instances were ready */
 
@@ -47,6 +51,10 @@ int testbed_instance_of(const struct testbed *t, int64_t id);
 
 /* Records the first problem, and takes ownership of its text. Returns false. */
 bool testbed_fail(struct testbed *t, int exit, char *problem);
+
+/* Reports a server that has crashed. That problem replaces an earlier one, which it has probably caused. status: NULL
+ * to request it. */
+void testbed_check_servers(struct testbed *t, const struct cluster_status *status);
 
 /* Sends the request of a command line such as "kill leader", whose words contain no blanks. Returns the last line of
  * the answer, a new reference, or NULL if the supervisor has exited. */

@@ -12,6 +12,9 @@
 #include "os/clock.h"
 
 enum {
+    /* The wait for the first steady routine. A service that never has one is tried with the steady parts. */
+    START_PATIENCE_US = 3 * ROUTINE_US,
+
     /* The service gets this time to react to the expiry of its last abandoned session. */
     REACTION_US = 1 * US_PER_S,
 
@@ -34,6 +37,7 @@ static int64_t later(int64_t a, int64_t b)
 void trial_judgement_free(struct trial_judgement *j)
 {
     free(j->message);
+    free(j->output);
     free(j->differences.all);
     routine_free(&j->after);
     *j = (struct trial_judgement){0};
@@ -59,6 +63,7 @@ static void take_verdict(struct testbed *testbed, int64_t until_us, struct trial
 
         j->instance = testbed_instance_of(testbed, result->id);
         j->message = xstrdup(result->text);
+        j->output = result->output ? xstrdup(result->output) : NULL;
         if (result->finding >= FINDING_CRASHED)
             j->kind = JUDGED_EXITED;
         else if (result->finding == FINDING_CHECK_FAILED)
@@ -134,6 +139,40 @@ void trial_await_calm(struct sampler *s, int64_t patience_us, struct routine *ro
     }
 }
 
+static int64_t age_at_look(const struct sampler *s)
+{
+    return s->at_us - s->testbed->instances[1].started_us;
+}
+
+/* Returns true if the service has a lasting session or regular requests. Requests that end with the start also seem
+ * regular for a while, so they must continue for a further routine. traffic_us: the look since which they have. */
+static bool shows_life(const struct sampler *s, const struct routine *now, int64_t *traffic_us)
+{
+    if (!routine_has_traffic(now))
+        *traffic_us = 0;
+    else if (!*traffic_us)
+        *traffic_us = s->at_us;
+    return routine_has_lasting_session(now) || (*traffic_us && s->at_us >= *traffic_us + ROUTINE_US);
+}
+
+void trial_await_start(struct sampler *s, int64_t age_us, struct routine *routine, struct trial_judgement *j)
+{
+    struct testbed *testbed = s->testbed;
+    int64_t until_us = clock_us() + ROUTINE_US + (testbed->options->within_ms * US_PER_MS), traffic_us = 0;
+    for (bool has_begun = false; !has_begun;) {
+        if (!look(s, j)) return;
+        if (!sampler_is_complete(s) || age_at_look(s) < age_us) continue;
+
+        struct routine now = sampler_routine(s);
+        has_begun = testbed->options->service.spec.is_lazy || shows_life(s, &now, &traffic_us) || s->at_us >= until_us;
+        routine_free(&now);
+    }
+
+    trial_await_calm(s, START_PATIENCE_US, routine, j);
+    if (routine->is_steady && !routine_is_empty(routine))
+        testbed->start_took_us = later(testbed->start_took_us, age_at_look(s) - ROUTINE_US - REACTION_US);
+}
+
 /* --- after a fault --- */
 
 /* The times of the wait after a fault. */
@@ -179,12 +218,23 @@ static void note_presence(struct waiting *w, const struct sampler *s, const stru
         w->present_us = s->at_us;
 }
 
+/* The check gets the same time with and without a fault. */
+static void run_check(struct sampler *s, int64_t within_us, struct trial_judgement *j)
+{
+    take_verdict(s->testbed, clock_us() + later(within_us, VERDICT_LEAST_US), j);
+    sampler_skip_gap(s);
+}
+
 /* Returns true if the wait is over after this look. */
 static bool judge_look(struct sampler *s, const struct drill_fault *fault, struct waiting *w, struct trial_judgement *j)
 {
     const struct drill_options *options = s->testbed->options;
     int64_t settle_until_us = w->began_us + (SETTLE_TIMEOUTS * later(s->timeout_us, SETTLE_TIMEOUT_LEAST_US));
     if (s->is_unsettled && s->at_us < settle_until_us) w->settled_us = later(w->settled_us, s->at_us);
+
+    /* A process that --restart has started needs about as long as the first one did. */
+    if (s->restarted_us > w->began_us)
+        w->settled_us = later(w->settled_us, s->restarted_us + s->testbed->start_took_us);
     if (s->at_us < w->settled_us + REACTION_US) {
         testbed_report_step("%s: waiting until each session is back or has expired", fault->title);
         return false;
@@ -197,13 +247,13 @@ static bool judge_look(struct sampler *s, const struct drill_fault *fault, struc
     }
 
     /* The check comes first, because it can make the service restore what it needs only on demand. */
-    int64_t until_us = w->settled_us + (options->within_ms * US_PER_MS);
+    int64_t until_us = w->settled_us + j->within_us;
     if (options->service.spec.check && !w->is_checked) {
         testbed_report_step("%s: waiting for the check", fault->title);
-        take_verdict(s->testbed, later(until_us, clock_us() + VERDICT_LEAST_US), j);
+        run_check(s, j->within_us, j);
         w->is_checked = true;
-        sampler_restart(s);
-        return j->message || s->testbed->problem;
+        if (j->differences.n > 0) sampler_restart(s);
+        return j->differences.n == 0 || j->message || s->testbed->problem;
     }
 
     if (j->differences.n > 0 && s->at_us < until_us) {
@@ -238,7 +288,7 @@ struct trial_judgement trial_judge(struct sampler *s, const struct drill_fault *
     struct waiting w = {.began_us = clock_us()};
     w.settled_us = w.began_us + (fault->strikes == STRIKES_PROCESS ? s->testbed->start_took_us : 0);
 
-    struct trial_judgement j = {0};
+    struct trial_judgement j = {.within_us = s->testbed->options->within_ms * US_PER_MS};
     sampler_restart(s);
     while (look(s, &j)) {
         if (s->n_samples > 0) {
@@ -262,12 +312,13 @@ struct trial_judgement trial_judge(struct sampler *s, const struct drill_fault *
  * there, which it may not be while the service starts. */
 enum behaviour { NOT_THERE_YET, STAYS, VARIES };
 
-/* Updates the behaviours of the suspects. Returns true if all of them vary. */
-static bool follow_suspects(const struct routine_differences *suspects, const struct routine_differences *now,
-                            enum behaviour *behaviours)
+/* Updates the behaviours of the suspects with the next routine of the run. Returns true if all of them vary. */
+static bool follow_suspects(const struct routine_differences *suspects, const struct routine *before,
+                            const struct routine *next, bool is_lazy, enum behaviour *behaviours)
 {
+    const struct routine_differences now = routine_compare(before, next, is_lazy);
     struct map by_id = {0};
-    for (size_t i = 0; i < now->n; i++) map_put(&by_id, now->all[i].item->id, &now->all[i]);
+    for (size_t i = 0; i < now.n; i++) map_put(&by_id, now.all[i].item->id, &now.all[i]);
 
     bool all_vary = suspects->n > 0;
     for (size_t i = 0; i < suspects->n; i++) {
@@ -277,27 +328,37 @@ static bool follow_suspects(const struct routine_differences *suspects, const st
         all_vary &= behaviours[i] == VARIES;
     }
     map_free(&by_id);
+    free(now.all);
     return all_vary;
 }
 
-void trial_control(struct sampler *s, const struct routine *before, struct trial_judgement *j,
-                   struct routine_differences *dropped, struct trial_judgement *calm)
+void calm_run_free(struct calm_run *run)
+{
+    while (run->n > 0) routine_free(&run->windows[--run->n].routine);
+    free(run->windows);
+    run->windows = NULL;
+}
+
+/* Returns the age up to which a run that has a window is compared with a judgement. */
+static int64_t needed_age_us(const struct calm_run *run, const struct trial_judgement *j)
+{
+    return later(j->age_us + CONTROL_MARGIN_US, j->differences.n > 0 ? run->windows[0].age_us + j->waited_us : 0);
+}
+
+bool calm_run_covers(const struct calm_run *run, const struct trial_judgement *j)
+{
+    /* The times of two faults of the same length vary as well. */
+    return run->n > 0 && run->windows[run->n - 1].age_us + (CONTROL_MARGIN_US / 2) >= needed_age_us(run, j);
+}
+
+void calm_run_acquit(const struct calm_run *run, const struct routine *before, bool is_lazy, struct trial_judgement *j,
+                     struct routine_differences *dropped)
 {
     struct routine_differences *suspects = &j->differences;
     enum behaviour *behaviours = xcalloc(suspects->n + 1, sizeof *behaviours);
-    int64_t until_us = s->testbed->instances[1].started_us + j->age_us + CONTROL_MARGIN_US;
-    if (suspects->n > 0) until_us = later(until_us, clock_us() + j->waited_us);
-
-    do {
-        if (!sampler_is_complete(s)) continue;
-        compare(s, before, calm);
-        if (follow_suspects(suspects, &calm->differences, behaviours)) break;
-    } while (s->at_us < until_us && look(s, calm));
-
-    const struct drill_options *options = s->testbed->options;
-    if (options->service.spec.check && !calm->message && !s->testbed->problem) {
-        take_verdict(s->testbed, clock_us() + later(options->within_ms * US_PER_MS, VERDICT_LEAST_US), calm);
-        sampler_restart(s);
+    for (size_t i = 0; i < run->n; i++) {
+        follow_suspects(suspects, before, &run->windows[i].routine, is_lazy, behaviours);
+        if (run->windows[i].age_us >= needed_age_us(run, j)) break;
     }
 
     *dropped = (struct routine_differences){.all = xcalloc(suspects->n + 1, sizeof *dropped->all)};
@@ -311,4 +372,46 @@ void trial_control(struct sampler *s, const struct routine *before, struct trial
     suspects->n = kept;
     if (j->kind == JUDGED_ROUTINE && kept == 0) j->kind = JUDGED_BACK;
     free(behaviours);
+}
+
+/* Returns true if the sessions, ephemeral znodes or watches differ. */
+static bool has_other_state(const struct routine *before, const struct routine *after, bool is_lazy, bool is_certain)
+{
+    const struct routine_differences d = routine_compare(before, after, is_lazy);
+    bool differs = false;
+    for (size_t i = 0; i < d.n; i++)
+        differs |= (d.all[i].is_certain || !is_certain) && !routine_rule_is_about_requests(d.all[i].item->rule);
+    free(d.all);
+    return differs;
+}
+
+int64_t calm_run_start_us(const struct calm_run *run, const struct routine *before, bool is_lazy)
+{
+    if (run->n == 0) return 0;
+    const struct routine *first = &run->windows[0].routine, *last = &run->windows[run->n - 1].routine;
+    if (!has_other_state(first, last, is_lazy, true) || !has_other_state(before, last, is_lazy, true)) return 0;
+
+    size_t at = run->n - 1;
+    while (at > 0 && !has_other_state(last, &run->windows[at - 1].routine, is_lazy, false)) at--;
+    return run->windows[at].age_us;
+}
+
+void trial_control(struct sampler *s, const struct routine *before, const struct trial_judgement *j,
+                   struct calm_run *run, struct trial_judgement *calm)
+{
+    const struct service_spec *spec = &s->testbed->options->service.spec;
+    enum behaviour *behaviours = xcalloc(j->differences.n + 1, sizeof *behaviours);
+    calm_run_free(run);
+    do {
+        if (!sampler_is_complete(s)) continue;
+
+        run->windows = xrealloc(run->windows, (run->n + 1) * sizeof *run->windows);
+        struct calm_window *window = &run->windows[run->n++];
+        *window = (struct calm_window){age_at_look(s), sampler_routine(s)};
+        bool all_vary = follow_suspects(&j->differences, before, &window->routine, spec->is_lazy, behaviours);
+        if (all_vary || window->age_us >= needed_age_us(run, j)) break;
+    } while (look(s, calm));
+    free(behaviours);
+
+    if (spec->check && !calm->message && !s->testbed->problem) run_check(s, j->within_us, calm);
 }

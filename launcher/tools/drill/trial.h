@@ -17,12 +17,14 @@ struct trial_judgement {
     } kind;
     int instance;  /* the one that has exited or failed, or 0 */
     char *message; /* about that instance, as service_put_verdict() words it; or NULL */
+    char *output;  /* the end of the output of the process that has exited, or of the failed check; or NULL */
 
     struct routine after;
     struct routine_differences differences; /* the certain ones; they borrow from both routines */
     int64_t back_us;                        /* from the end of the fault until the routine was back */
     int64_t waited_us;                      /* from the end of the fault until the judgement */
     int64_t age_us;                         /* of the instance that has exited, or else of the oldest one */
+    int64_t within_us;                      /* the time that the check and the routine have got */
 };
 
 void trial_judgement_free(struct trial_judgement *j);
@@ -31,13 +33,35 @@ void trial_judgement_free(struct trial_judgement *j);
  * wait, and is stored in *j. A failure of the testbed ends each function of this file. */
 void trial_await_calm(struct sampler *s, int64_t patience_us, struct routine *routine, struct trial_judgement *j);
 
+/* Does the same for a service that has just become ready. It waits until the service has this age and, unless it is
+ * lazy, for at most --within until it has a lasting session or regular requests. */
+void trial_await_start(struct sampler *s, int64_t age_us, struct routine *routine, struct trial_judgement *j);
+
 /* Waits after a fault until the service has survived or failed. The caller calls trial_judgement_free(). */
 struct trial_judgement trial_judge(struct sampler *s, const struct drill_fault *fault, const struct routine *before);
 
-/* Watches a fresh service without a fault, for as long as the judged one has run. Moves the differences that it shows
- * as well from the judgement to *dropped, whose array the caller frees. An exit, or a failure of the check, is stored
- * in *calm. */
-void trial_control(struct sampler *s, const struct routine *before, struct trial_judgement *j,
-                   struct routine_differences *dropped, struct trial_judgement *calm);
+/* The record of a run without a fault. Zero-initialised is valid and empty. */
+struct calm_run {
+    struct calm_window {
+        int64_t age_us;
+        struct routine routine;
+    } *windows; /* one for each look */
+    size_t n;
+};
+
+void calm_run_free(struct calm_run *run);
+/* Returns true if the run was long enough for a comparison with this judgement. */
+bool calm_run_covers(const struct calm_run *run, const struct trial_judgement *j);
+/* Moves the differences that the run shows as well from the judgement to *dropped, whose array the caller frees. */
+void calm_run_acquit(const struct calm_run *run, const struct routine *before, bool is_lazy, struct trial_judgement *j,
+                     struct routine_differences *dropped);
+/* If the sessions, znodes or watches of the run have changed for good since its first routine, and `before` lacks that
+ * change, the start was unfinished. Returns the age at which the run first had its final routine; otherwise 0. */
+int64_t calm_run_start_us(const struct calm_run *run, const struct routine *before, bool is_lazy);
+
+/* Watches a fresh service without a fault, for as long as the judged one has run, and replaces *run. An exit, or a
+ * failure of the check, is stored in *calm. */
+void trial_control(struct sampler *s, const struct routine *before, const struct trial_judgement *j,
+                   struct calm_run *run, struct trial_judgement *calm);
 
 #endif
