@@ -52,7 +52,7 @@ static void await_services(void *ready_wait, struct cluster_handle *ensemble, co
     json_object_del(end, FIELD_KEY(ready_result, service));
 }
 
-static int start_services(const struct command *self, struct globals *g, json_t *request)
+static int start_services(const struct command *self, struct globals *g, json_t *request, bool has_limit)
 {
     struct cluster_handle ensemble;
     int exit = cluster_handle_open(&ensemble, g);
@@ -67,7 +67,7 @@ static int start_services(const struct command *self, struct globals *g, json_t 
 
     /* The timeout also covers the stop, which can take 5 s. */
     int64_t until_us = clock_us() + (FIELD(request, any_request, timeout_ms) * US_PER_MS);
-    struct ready_wait wait = {.globals = g, .earlier = &earlier, .until_us = until_us};
+    struct ready_wait wait = {.globals = g, .earlier = &earlier, .until_us = until_us, .has_default_limit = !has_limit};
     const struct service_step step = {await_services, &wait};
     exit = fault_request(self, g, request, FIELD(request, any_request, no_wait) ? NULL : &step);
     map_free(&earlier);
@@ -99,7 +99,10 @@ int verb_command_run(const struct command *self, struct globals *g, int argc, ch
     if (expires && FIELD_HAS(request, service_expiry_request, service)) return expire_service(self, g, request);
 
     bool starts = strcmp(self->name, "start") == 0 || strcmp(self->name, "restart") == 0;
-    if (starts && target_has_service(FIELD(request, target_request, target))) return start_services(self, g, request);
+    bool has_limit = false; /* the request has a timeout in each case */
+    for (int i = 1; i < argc; i++) has_limit |= strncmp(argv[i], "--timeout", strlen("--timeout")) == 0;
+    if (starts && target_has_service(FIELD(request, target_request, target)))
+        return start_services(self, g, request, has_limit);
     return fault_request(self, g, request,
                          FIELD(request, heal_request, armed) ? &(struct service_step){end_services, NULL} : NULL);
 }

@@ -135,9 +135,10 @@ static void report_exit(struct keeper *k)
         FIELD_SET(line, TRACE_SERVICE, exit, WEXITSTATUS(run->status));
 
     if (is_ordered) k->restarts.killed_us = at_us;
+    int n_uncounted = k->restarts.n_uncounted;
     int64_t pause_ms = k->spec->restarts && !is_ordered ? plan_restart(k, line) : 0;
     if (pause_ms) k->start_us = at_us + (pause_ms * US_PER_MS);
-    if (pause_ms && k->restarts.killed_us) FIELD_SET(line, TRACE_SERVICE, uncounted, true);
+    if (k->restarts.n_uncounted > n_uncounted) FIELD_SET(line, TRACE_SERVICE, uncounted, true);
 
     FIELD_SET(line, TRACE_SERVICE, restarts, k->start_us != 0);
     report(k, FIELD_SET(line, keeper_line, was_forced, run->was_forced));

@@ -29,6 +29,7 @@ enum {
 struct readiness {
     struct cluster_handle *ensemble;
     const struct ready_wait *wait;
+    int64_t until_us;
     json_t *listing;
     const json_t *service; /* in the listing; NULL if the cluster has stopped */
 
@@ -54,7 +55,7 @@ bool ready_condition_parse(struct ready_condition *c, const char *text, char **w
     if (wrong)
         *why = xstrdup(wrong);
     else
-        c->parsed = condition_parse((int)c->words.count, c->words.list, (struct condition_options){0}, why);
+        c->parsed = condition_parse((int)c->words.count, c->words.list, (struct condition_options){.is_awaited = true}, why);
     return c->parsed != NULL;
 }
 
@@ -199,6 +200,9 @@ static bool condition_holds(struct readiness *r)
     char *why = NULL;
     int exit = condition_check(r->condition.parsed, r->wait->globals, clock_us() + CHECK_MOST_US, &a, &why);
     bool holds = exit == EXIT_DONE && a.holds;
+    int64_t extended_us = r->wait->until_us + (a.former_owner_ms * US_PER_MS);
+    if (r->wait->has_default_limit && extended_us > r->until_us) r->until_us = extended_us;
+
     free(r->unmet);
     r->unmet = exit == EXIT_DONE && !holds ? assertion_failure(&a) : why;
     assertion_free(&a);
@@ -244,7 +248,7 @@ static enum ready_state look(struct readiness *r)
     if (!r->has_check) return is_up ? READY_NOW : READY_NOT_YET;
 
     if (is_up || r->check.is_running)
-        service_check_poll(&r->check, &r->ensemble->cluster, r->wait->id, r->wait->until_us);
+        service_check_poll(&r->check, &r->ensemble->cluster, r->wait->id, r->until_us);
     if (is_up && r->check.state == HEALTH_PASSED) return READY_NOW;
     return is_blocked ? READY_BLOCKED : READY_NOT_YET;
 }
@@ -284,7 +288,7 @@ static void report_end(struct readiness *r, json_t *end)
     bool has_finished = service_state_of(r->service) == SERVICE_EXITED && !is_unmet;
     service_check_clear(&r->check);
     if (has_finished && r->has_check)
-        service_check_once(&r->check, &r->ensemble->cluster, r->wait->id, r->wait->until_us);
+        service_check_once(&r->check, &r->ensemble->cluster, r->wait->id, r->until_us);
 
     if (has_finished && r->check.state != HEALTH_FAILED) {
         if (!r->first_session_us && !r->has_other_servers && !r->condition.parsed && r->needs_session)
@@ -318,7 +322,7 @@ static void report_timeout(const struct readiness *r, json_t *end)
     struct bytes b = {0};
     bool has_failed_check = !r->unmet && r->check.result && r->check.state != HEALTH_PASSED;
     bool lacks_session = !r->unmet && !has_failed_check && !r->first_session_us;
-    bool has_timed_out = clock_us() >= r->wait->until_us;
+    bool has_timed_out = clock_us() >= r->until_us;
     bytes_printf(&b, "%sservice %s ", has_timed_out ? "timeout: " : "", name);
     if (r->unmet) {
         bytes_printf(&b, "is not ready: %s.", r->unmet);
@@ -374,7 +378,7 @@ static enum ready_state poll_until_ready(struct readiness *r)
         if ((state == READY_NOW || state == READY_BLOCKED) && !mark(r, state)) state = READY_NOT_YET;
 
         /* The limit also ends a running check, whose output is needed. */
-        bool has_timed_out = clock_us() >= r->wait->until_us && !r->check.is_running;
+        bool has_timed_out = clock_us() >= r->until_us && !r->check.is_running;
         if (state != READY_NOT_YET || has_timed_out || r->check.state == HEALTH_FAILED) break;
 
         /* The pause leaves at least half of the time to the service. */
@@ -387,7 +391,7 @@ static enum ready_state poll_until_ready(struct readiness *r)
 
 void service_await_ready(struct cluster_handle *ensemble, const struct ready_wait *wait, json_t *end)
 {
-    struct readiness r = {.ensemble = ensemble, .wait = wait};
+    struct readiness r = {.ensemble = ensemble, .wait = wait, .until_us = wait->until_us};
     read_service(&r);
 
     char *why = NULL;

@@ -28,6 +28,7 @@ struct ready_wait {
     const struct map *earlier;
     int64_t id; /* of the service */
     int64_t until_us;
+    bool has_default_limit; /* it grows by the session timeout of an earlier process whose znode delays --ready */
     bool stops_at_timeout;
 };
 

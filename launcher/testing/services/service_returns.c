@@ -111,7 +111,7 @@ struct service_returns service_count_returns(const struct service_facts *facts, 
             c.lost[c.n_lost++] = (struct lost_session){one, held_until_us(facts->faults, one)};
     }
 
-    struct service_returns all = {0};
+    struct service_returns all = {0}, subsets = {0};
     int64_t counted_us = INT64_MIN;
     struct subset counted = {0};
     for (const struct lost_session *lost = c.lost; lost < c.lost + c.n_lost; lost++) {
@@ -126,11 +126,14 @@ struct service_returns service_count_returns(const struct service_facts *facts, 
         if (at_us == counted_us && own.pid == counted.pid && own.only_stateful == counted.only_stateful) continue;
 
         if (at_us != counted_us) add_count(&all, count_at(&c, at_us, (struct subset){0}));
-        if (own.pid) add_count(&all, count_at(&c, at_us, (struct subset){.pid = own.pid}));
-        if (own.only_stateful) add_count(&all, count_at(&c, at_us, own));
+        if (own.pid) add_count(&subsets, count_at(&c, at_us, (struct subset){.pid = own.pid}));
+        if (own.only_stateful) add_count(&subsets, count_at(&c, at_us, own));
         counted_us = at_us;
         counted = own;
     }
+
+    all.has_unfit_sessions = subsets.missing && !all.missing;
+    add_count(&all, subsets);
     free(c.lost);
     return all;
 }

@@ -24,6 +24,7 @@ enum { TIMES_APART_MS = 50 };
 struct service_returns {
     const struct service_session *missing; /* a lost session if too few are back; one that a server accepts, if any */
     int64_t back_us;                       /* when the last necessary replacement was opened; 0 if none was needed */
+    bool has_unfit_sessions;               /* the service has opened enough sessions, but not in each subset */
 };
 
 /* Counts the sessions of one start of the service. exited_us: the end of that start, an earlier moment whose count is

@@ -96,7 +96,11 @@ static void put_missing_session(struct bytes *b, const json_t *service, const st
         bytes_printf(b, ". The last fault was %s", v->fault->name);
     bytes_printf(b, ".");
     service_put_output(b, service, NULL);
-    bytes_printf(b, "\nIf the service connects only on demand, %s --lazy", service_advice_verb(service));
+    if (v->has_unfit_sessions)
+        bytes_printf(b, "\nIts later sessions do not replace the lost one. They belong to another process, or they "
+                        "have been closed without an ephemeral znode or a watch");
+    bytes_printf(b, "\nIf the service connects only on demand%s, %s --lazy",
+                 v->has_unfit_sessions ? ", or needs no session any more" : "", service_advice_verb(service));
 }
 
 void service_put_verdict(struct bytes *b, const json_t *service, const struct service_verdict *verdict)

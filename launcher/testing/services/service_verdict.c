@@ -203,14 +203,17 @@ static struct service_verdict watch_blocked(const struct service_facts *f, struc
     return (struct service_verdict){has_ended ? FINDING_BLOCKED : FINDING_WATCHING, .is_final = has_ended};
 }
 
-/* missing: the lost session, or NULL if the process has had none. */
+/* returns.missing is NULL if the process has had no session. */
 static struct service_verdict await_session(const struct service_facts *f, struct service_watch *watch,
-                                            const struct service_session *missing)
+                                            struct service_returns returns)
 {
+    const struct service_session *missing = returns.missing;
     if ((missing ? missing->access : f->access) == ACCESS_BLOCKED) return watch_blocked(f, watch);
 
     watch->blocked_us = 0;
-    return await(f, watch, missing ? FINDING_NOT_BACK : FINDING_NO_SESSION, missing);
+    struct service_verdict v = await(f, watch, missing ? FINDING_NOT_BACK : FINDING_NO_SESSION, missing);
+    v.has_unfit_sessions = returns.has_unfit_sessions;
+    return v;
 }
 
 /* Gives the service the time to react to the last fault, although no session shows when it does. */
@@ -252,7 +255,7 @@ static struct service_verdict judge_sessions(const struct service_facts *f, cons
     const struct service_session *first = first_session(f, start->at_us, INT64_MAX);
     const struct service_returns returns = service_count_returns(f, start->at_us, INT64_MAX);
 
-    if (returns.missing || (needs_first && !first)) return await_session(f, watch, returns.missing);
+    if (returns.missing || (needs_first && !first)) return await_session(f, watch, returns);
 
     for (size_t i = 0; i < f->n_sessions; i++)
         if (f->sessions[i].state == SESSION_RETURNING) return await(f, watch, FINDING_NOT_BACK, &f->sessions[i]);
@@ -277,12 +280,11 @@ static struct service_verdict judge_state(const struct service_facts *f, const s
     /* A probe can have been open at the first count. Only one watch begins after the limit, so that probes that overlap
      * cannot prolong the wait without end. */
     if (watch->watch_until_us) {
-        bool counts_again = watch->counted_us && f->at_us >= watch->watch_until_us;
-        const struct service_session *missing =
-            counts_again ? service_count_returns(f, start->at_us, watch->counted_us).missing : NULL;
-        if (!missing) return watch_exits(f, watch);
+        if (!watch->counted_us || f->at_us < watch->watch_until_us) return watch_exits(f, watch);
 
-        if (watch->counted_us >= limit_us(watch, allowed_ms(f, missing))) return await_session(f, watch, missing);
+        const struct service_returns again = service_count_returns(f, start->at_us, watch->counted_us);
+        if (!again.missing) return watch_exits(f, watch);
+        if (watch->counted_us >= limit_us(watch, allowed_ms(f, again.missing))) return await_session(f, watch, again);
         watch->watch_until_us = watch->counted_us = 0;
     }
 

@@ -130,6 +130,7 @@ struct service_verdict {
     const struct test_fault *fault;        /* the last one before the failure, or NULL */
     int64_t allowed_ms;                    /* the time for a session */
     int64_t check_until_us;
+    bool has_unfit_sessions; /* see struct service_returns */
 };
 
 /* Judges a service, and updates *watch. The result borrows from the facts. */

@@ -346,7 +346,9 @@ TEST(each_combination_of_a_lost_session_and_a_new_one)
 
         bool is_foreign = (c & OTHER_PROCESS) && !(c & ORPHANED);
         bool is_probe = (c & HAD_STATE) && (c & GIVEN_UP) && !(c & HAS_STATE);
-        ck_assert_msg((judge_at(5000).finding == FINDING_NOT_BACK) == (is_foreign || is_probe), "combination %d", c);
+        const struct service_verdict verdict = judge_at(5000);
+        ck_assert_msg((verdict.finding == FINDING_NOT_BACK) == (is_foreign || is_probe), "combination %d", c);
+        ck_assert_int_eq(verdict.has_unfit_sessions, is_foreign || is_probe);
     }
 }
 
