@@ -7,12 +7,16 @@
 #include "launcher/page/pages.h"
 #include "launcher/protocol/event_line.h"
 #include "launcher/protocol/fields.h"
+#include "launcher/system/secrets.h"
 #include "launcher/testing/output/source_line.h"
 
 /* Appends JSON so that no text in it can end its element: '<' occurs only in strings, and is escaped there. */
-static void put_data(struct bytes *b, const json_t *data)
+static void put_data(struct bytes *b, json_t *data)
 {
-    char *text = json_dumps(data, JSON_COMPACT);
+    json_t *masked = secrets_masked_json(data);
+    char *text = json_dumps(masked, JSON_COMPACT);
+    json_decref(masked);
+
     for (const char *rest = text; *rest;) {
         size_t len = strcspn(rest, "<");
         bytes_put(b, rest, len);

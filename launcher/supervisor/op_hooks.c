@@ -1,9 +1,12 @@
 /* Passes the calls of process/ to the losses and the operations (process/hooks.h). */
+#include <stdlib.h>
+
 #include "launcher/supervisor/losses/losses.h"
 #include "launcher/supervisor/losses/start_order.h"
 #include "launcher/supervisor/ops/faults/ops_step.h"
 #include "launcher/supervisor/ops/ops_inject.h"
 #include "launcher/supervisor/process/starts.h"
+#include "launcher/system/secrets.h"
 #include "os/files/text.h"
 
 static struct op *op_at(const struct list *link)
@@ -18,7 +21,9 @@ static void sign(const struct op *o, json_t *event)
 {
     FIELD_SET(event, any_event, op, o->serial);
     FIELD_SET(event, any_event, verb, o->name);
-    if (o->line && *o->line) FIELD_SET(event, any_event, command, o->line);
+    char *line = secrets_masked(o->line ? o->line : "");
+    if (*line) FIELD_SET(event, any_event, command, line);
+    free(line);
     if (o->test) FIELD_SET(event, any_event, test, o->test);
 
     /* The boot is the first operation. */

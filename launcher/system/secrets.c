@@ -66,22 +66,29 @@ static const char *closing_quote(const char *p, char quote)
     return *p ? p : NULL;
 }
 
-/* Appends the shell word at p without its quotes, and returns its end. A quote without a partner ends the word, because
- * it closes a text that surrounds the command. */
+/* Appends the shell word at p without its quotes, and returns its end. */
 static const char *read_word(struct bytes *word, const char *p)
 {
+    static const char printed[] = "\"$(printf '"; /* the form of put_portable_word() */
     while (*p && !strchr(" \t\r\n;&|<>()`", *p)) {
+        const bool is_printed = strncmp(p, printed, strlen(printed)) == 0;
+        if (is_printed) p += strlen(printed) - 1;
         if (p[0] == '$' && p[1] == '\'') p++;
-
-        if (is_quote(*p)) {
-            const char *last = closing_quote(p + 1, *p);
-            if (!last) break;
-            bytes_printf(word, "%.*s", (int)(last - p - 1), p + 1);
-            p = last + 1;
-        } else {
+        if (!is_quote(*p)) {
             if (*p == '\\' && p[1]) p++;
             bytes_u8(word, (uint8_t)*p++);
+            continue;
         }
+
+        /* A quote without a partner closes a text around the command, or opens a value whose end was cut off. */
+        const char *last = closing_quote(p + 1, *p);
+        const bool may_open = word->len == 0 || p[-1] == '=';
+        if (!last && !may_open) break;
+
+        const size_t len = last ? (size_t)(last - p - 1) : strcspn(p + 1, "\n");
+        bytes_put(word, p + 1, len);
+        p += 1 + len + (last != NULL);
+        if (is_printed && strchr(p, '"')) p = strchr(p, '"') + 1;
     }
     return p;
 }
@@ -90,7 +97,7 @@ static const char *read_word(struct bytes *word, const char *p)
 static const char *next_word(const char *text)
 {
     const char *p = text;
-    while (*p == ' ' || *p == '\t' || (p[0] == '\\' && p[1] == '\n')) p += *p == '\\' ? 2 : 1;
+    while (isspace((unsigned char)*p) || (p[0] == '\\' && p[1] == '\n')) p++;
     return p > text ? p : NULL;
 }
 
@@ -144,6 +151,61 @@ char *secrets_masked(const char *text)
     }
     bytes_printf(&b, "%s", copied);
     return bytes_text(&b);
+}
+
+char *secrets_masked_setting(const char *line)
+{
+    char *masked = masked_value(option_at("--set"), line);
+    return masked ? masked : xstrdup(line);
+}
+
+/* --- JSON --- */
+
+/* before: the previous element of the array that contains the string, or NULL. */
+static json_t *masked_string(json_t *string, const json_t *before)
+{
+    const char *text = json_string_value(string), *word = json_string_value(before);
+    const struct secret_option *option = word ? option_at(word) : NULL, *joined = option_at(text);
+    char *masked = option && strcmp(word, option->word) == 0 ? masked_value(option, text) : NULL;
+
+    /* The value in a word such as --env=A=b has no quotes, so it ends with the string. */
+    if (!masked && before && joined && text[strlen(joined->word)] == '=') {
+        char *value = masked_value(joined, text + strlen(joined->word) + 1);
+        if (value) masked = xasprintf("%s=%s", joined->word, value);
+        free(value);
+    }
+    if (!masked && strstr(text, "--")) masked = secrets_masked(text);
+
+    json_t *result = masked && strcmp(masked, text) != 0 ? json_string_nocheck(masked) : json_incref(string);
+    free(masked);
+    return result;
+}
+
+static json_t *masked_json(json_t *value, const json_t *before)
+{
+    if (json_is_string(value)) return masked_string(value, before);
+
+    /* An array or an object is copied when its first member changes. */
+    json_t *copy = NULL;
+    for (size_t i = 0; i < json_array_size(value); i++) {
+        json_t *member = json_array_get(value, i),
+               *masked = masked_json(member, i ? json_array_get(value, i - 1) : NULL);
+        if (masked != member && !copy) copy = json_copy(value);
+        if (masked != member) json_array_set(copy, i, masked);
+        json_decref(masked);
+    }
+    for (void *at = json_object_iter(value); at; at = json_object_iter_next(value, at)) {
+        json_t *member = json_object_iter_value(at), *masked = masked_json(member, NULL);
+        if (masked != member && !copy) copy = json_copy(value);
+        if (masked != member) json_object_set_nocheck(copy, json_object_iter_key(at), masked);
+        json_decref(masked);
+    }
+    return copy ? copy : json_incref(value);
+}
+
+json_t *secrets_masked_json(json_t *value)
+{
+    return masked_json(value, NULL);
 }
 
 /* --- the list of processes --- */

@@ -2,6 +2,7 @@
 #ifndef LAUNCHER_SECRETS_H
 #define LAUNCHER_SECRETS_H
 
+#include <jansson.h>
 #include <stdbool.h>
 
 #define SECRET_MASK "***"
@@ -16,6 +17,11 @@ bool variable_is_secret(const char *name);
  * --set and --env with a secret name, and the credential of each --auth. Equal text elsewhere stays. Call this before
  * the text is escaped for HTML, XML or JSON, and before it is shortened. */
 char *secrets_masked(const char *text);
+/* Does the same for each string in a JSON value, and for arrays that contain the words of a command. Returns a new
+ * reference, which shares the unchanged parts with the original. */
+json_t *secrets_masked_json(json_t *value);
+/* Does the same for the value of one --set, "KEY=VALUE". The caller frees the result. */
+char *secrets_masked_setting(const char *line);
 
 /* Returns a copy of the arguments of main(), which is valid until the process exits. Overwrites the values of --set,
  * --env and --auth in the originals, which each user of the machine can read with `ps`. */

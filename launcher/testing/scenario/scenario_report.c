@@ -8,6 +8,7 @@
 
 #include "base/text/utf8.h"
 #include "base/xalloc.h"
+#include "launcher/system/secrets.h"
 #include "launcher/testing/scenario/scenario.h"
 
 /* Returns a copy that is valid in both formats, which the caller frees. Escapes control characters, invalid UTF-8, and
@@ -95,7 +96,9 @@ static void put_xml(struct bytes *b, const char *text)
 {
     static const struct escape escapes[] = {{'&', "&amp;"},  {'<', "&lt;"},   {'>', "&gt;"},
                                             {'"', "&quot;"}, {'\n', "&#10;"}, {'\t', "&#9;"}};
-    put_escaped(b, text, escapes, sizeof escapes / sizeof *escapes);
+    char *masked = secrets_masked(text);
+    put_escaped(b, masked, escapes, sizeof escapes / sizeof *escapes);
+    free(masked);
 }
 
 struct named {

@@ -6,8 +6,11 @@ import contextlib
 import os
 import pathlib
 import subprocess
+import sys
 
+import harness
 import launcher_case
+import sample_service
 from ensemble import wait_for
 
 PASSWORD = "ssl.keyStore.password"
@@ -100,6 +103,38 @@ class Secrets(Case):
 
         self.assertIn(f"{PASSWORD}={secret}\n", (self.top / "confs/zoo1.cfg").read_text())
         wait_for("the output of the service", lambda: f"got {secret}" in (self.top / "logs/service-a.log").read_text())
+
+    def test_events_and_the_log_of_the_supervisor_are_masked(self) -> None:
+        self.do(f"up 3 --fast --set {PASSWORD}=hidden-1")
+        self.do("restart 1 --set maxClientCnxns=7 --set", f"{PASSWORD}=hidden 2")
+        self.assertEqual(self.pc(self.at, "restart", "2", f"--set={PASSWORD}=hidden-3", "--set", "sslQuorum=true")[0], 1)
+        self.do("timeline --html", str(self.top / "page.html"))
+        self.assertIn(f"restart --set maxClientCnxns=7 --set {PASSWORD}=***", self.do("timeline --json"))
+        self.do("down")
+        for file in [self.top / "page.html", *self.top.glob("run/events.db*"), *self.top.glob("logs/*")]:
+            self.assertNotRegex(file.read_bytes(), rb"hidden[- ][123]", file)
+
+    def assert_masked(self, code: int, command: str, *more: str) -> str:
+        """Runs a tool whose reports contain its command line. Returns its output."""
+        tool, *options = command.split()
+        xml, html = self.top / "report.xml", self.top / "report.html"
+        status, out, err = self.pc(None, tool, "--junit", str(xml), "--report", str(html), "--set", f"{PASSWORD}=a<b 'Hidden", *options, *more)
+        self.assertEqual(status, code, out + err)
+        self.assertIn(f"--set {PASSWORD}=***", html.read_text())
+        for file in (xml, html):
+            self.assertNotIn("Hidden'", file.read_text())
+        return out
+
+    def test_reports_of_run_are_masked(self) -> None:
+        script = self.top / "faults.sh"
+        script.write_text(f"set -x\nrestart 1 --set {PASSWORD}=Hidden\\'\nfalse\n")
+        self.assert_masked(1, "run --faults", str(script))
+
+    @harness.slow
+    def test_reports_of_drill_are_masked_and_its_output_is_not(self) -> None:
+        service = [sys.executable, "-B", sample_service.__file__, "a", "crash"]
+        out = self.assert_masked(1, "drill --only session-expired --within 2s --env API_KEY=Hidden' --", *service)
+        self.assertRegex(out, "again: .*API_KEY=Hidden")
 
     def test_up_prints_each_overwritten_line_without_secrets(self) -> None:
         self.do("up 3 --fast")

@@ -16,6 +16,7 @@
 #include "launcher/supervisor/ops/start_advice.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/status.h"
+#include "launcher/system/secrets.h"
 #include "launcher/system/text.h"
 #include "os/clock.h"
 
@@ -282,8 +283,9 @@ static char *describe_change(const json_t *request)
     struct bytes b = {0};
     if (*engine) bytes_printf(&b, " with %s", engine);
     for (size_t i = 0; i < json_array_size(sets); i++) {
-        const char *line = json_string_value(json_array_get(sets, i));
+        char *line = secrets_masked_setting(json_string_value(json_array_get(sets, i)));
         bytes_printf(&b, "%s %s", b.len ? "," : " with", line);
+        free(line);
     }
     if (FIELD(request, restart_request, new_address)) bytes_printf(&b, " at another address");
     return bytes_text(&b);

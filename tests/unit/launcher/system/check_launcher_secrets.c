@@ -26,6 +26,8 @@ static const char *const texts[][2] = {
     {"sh -c 'spawn --env PASS=x'", "sh -c 'spawn --env PASS=***'"},
     {"--env MODE=password --environment PASS=x no--env PASS=x PASS=x", NULL},
     {"--auth digest:joe:x --auth @file", "--auth digest:*** --auth @file"},
+    {"--env 'PASS=a b ...\nnext", "--env PASS=***\nnext"},
+    {"--env \"$(printf 'PASS=a\\012\" b')${IFS#??}\" c", "--env PASS=*** c"},
     {"--env --set", NULL},
     {"'--env=", NULL},
     {"--env PASS", NULL},
@@ -39,6 +41,21 @@ TEST_LOOP(texts_are_masked, 0, sizeof texts / sizeof *texts)
     ck_assert_str_eq(twice, masked);
     free(twice);
     free(masked);
+}
+
+TEST(json_is_masked_in_a_copy)
+{
+    const char *text =
+        "{\"a\":[\"run\",\"--env\",\"KEY=a b\",\"--env=KEY=c d\",\"KEY=e\"],\"b\":{\"c\":\"--env KEY=f g\"}}";
+    json_t *original = json_loads(text, 0, NULL), *masked = secrets_masked_json(original);
+    char *before = json_dumps(original, JSON_COMPACT), *after = json_dumps(masked, JSON_COMPACT);
+    ck_assert_str_eq(before, text);
+    ck_assert_str_eq(
+        after, "{\"a\":[\"run\",\"--env\",\"KEY=***\",\"--env=KEY=***\",\"KEY=e\"],\"b\":{\"c\":\"--env KEY=*** g\"}}");
+    free(before);
+    free(after);
+    json_decref(masked);
+    json_decref(original);
 }
 
 TEST(arguments_are_copied_and_overwritten)
