@@ -265,7 +265,7 @@ void command_doubt_settings(const struct command *c, const struct topology *t, c
     topology_put_doubts(&doubts, t);
     char *rest = bytes_text(&doubts);
     for (char *line; (line = strsep(&rest, "\n"));)
-        if (*line) terminal_line(stderr, "pseudo-cluster %s: warning: --set %s", c->name, line);
+        if (*line) talk_warning(c->name, "--set %s", line);
     bytes_free(&doubts);
 }
 

@@ -38,6 +38,8 @@ struct cluster {
     int tick_ms; /* tickTime for new configurations; 0: the default */
     int apaches; /* number of servers that run Apache ZooKeeper, the last ones; or ENGINE_ALL */
     bool is_elsewhere;     /* `call` selects it by default, but `up FOLDER` would select the current folder */
+    /* Set by a command that only displays. It waits once for a frozen server or keeper, and at most 1 s. */
+    bool only_displays;
     bool has_secure_ports; /* release_has_secure_ports() for its release of Apache ZooKeeper */
     /* Relays for servers that cannot inject network faults themselves; borrowed; NULL: none are created */
     struct relays *relays;

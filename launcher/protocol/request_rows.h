@@ -65,6 +65,7 @@ REQUEST(traffic_request, "traffic", KEY(TEXT, start) KEY(FLAG, stop))
 REQUEST(keep_request, "keep",
         KEY(TEXT, name) KEY(NUMBER, pid) KEY(NUMBER, pid_space) KEY(TEXT, ready) KEY(FLAG, lazy) KEY(FLAG, restart)
         KEY(NUMBER, checker) KEY(FLAG, drilled))
+REQUEST(usage_request, "usage counts", KEY(JSON, omitted))
 REQUEST(services_request, "services end-services reset-restarts", KEY(JSON, ids))
 REQUEST(mark_service_request, "mark-service", KEY(NUMBER, id) KEY(NUMBER, pid) KEY(FLAG, blocked) KEY(NUMBER, reported_us))
 REQUEST(service_expiry_request, "expire close-sessions", KEY(TEXT, service) KEY(JSON, sessions))

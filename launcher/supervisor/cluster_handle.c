@@ -125,6 +125,8 @@ void cluster_handle_close(struct cluster_handle *e)
     if (e->link != HANDLE_UNCONNECTED) control_close(&e->control);
     cluster_free(&e->cluster);
     free(e->connect);
+    json_decref(e->status);
+    json_decref(e->services);
 }
 
 /* --- requests and events --- */
@@ -169,7 +171,11 @@ json_t *cluster_handle_next(struct cluster_handle *e, int timeout_ms, bool *time
 
 json_t *cluster_handle_status(struct cluster_handle *e)
 {
-    return cluster_handle_request(e, OBJECT(any_request, (cmd, "status")), NULL);
+    if (e->status) return json_incref(e->status);
+
+    json_t *end = cluster_handle_request(e, OBJECT(any_request, (cmd, "status")), NULL);
+    if (e->cluster.only_displays) e->status = json_incref(end);
+    return end;
 }
 
 struct tls_context *cluster_tls(const struct cluster *c)

@@ -19,6 +19,7 @@ struct cluster_handle {
     bool keep;              /* set by the caller: cluster_handle_close() does not delete the folder */
     int owner_fd;           /* of running_own(), for a temporary ensemble */
     struct control control; /* the connection to its supervisor; poll() may wait for control.fd */
+    json_t *status, *services; /* with cluster.only_displays: the first answers, which serve the later requests */
     /* The supervisor closes a connection after one answer, except that of the process that has started it. */
     enum { HANDLE_CONNECTED, HANDLE_UNCONNECTED, HANDLE_OWNED } link;
 };

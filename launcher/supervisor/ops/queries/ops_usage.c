@@ -54,6 +54,12 @@ static void put_count_message(struct bytes *b, struct server *v, bool starts)
 /* --- `usage` renews the reports, and `counts` confirms the counts. "reported" lists the servers that have done so ---
  */
 
+/* A request can omit servers that have just failed to answer. */
+static bool is_asked(const struct op *o, const struct server *v)
+{
+    return v->state == SERVER_UP && !numbers_contain(FIELD(o->request, usage_request, omitted), v->member->id);
+}
+
 static bool begin_usage(struct op *o, const json_t *request)
 {
     struct supervisor *s = o->supervisor;
@@ -63,7 +69,7 @@ static bool begin_usage(struct op *o, const json_t *request)
     FIELD_SET(o->fields, committed_result, origin_us, s->lineage->origin.at_us);
     o->messages.first = s->message_id + 1;
     for (size_t i = 0; i < s->n; i++)
-        if (s->servers[i].state == SERVER_UP && can_count(&s->servers[i]))
+        if (is_asked(o, &s->servers[i]) && can_count(&s->servers[i]))
             server_message(&s->servers[i], OBJECT(control_message, (cmd, o->name)));
     o->messages.last = s->message_id;
     return true;
@@ -78,7 +84,11 @@ static void take_answer(struct op *o, const json_t *answer)
 
 static bool usage_done(struct op *o)
 {
-    return messages_answered(o->supervisor);
+    for (size_t i = 0; i < o->supervisor->n; i++) {
+        const struct server *v = &o->supervisor->servers[i];
+        if (is_asked(o, v) && v->view.answered < v->last_message) return false;
+    }
+    return true;
 }
 
 const struct op_type usage_ops[] = {{"usage", begin_usage, usage_done, .flags = VERB_QUIET, .on_answer = take_answer,

@@ -246,7 +246,7 @@ static const struct service *find_awaited(const struct op *o)
 
 static bool listing_done(struct op *o)
 {
-    if (find_awaited(o)) return false;
+    if (find_awaited(o) && !FIELD(o->request, any_request, no_wait)) return false;
 
     json_t *all = json_array();
     services_each(service, o->supervisor)
