@@ -87,7 +87,7 @@ static char *take_operands(int n, char **operands, int n_after_dashes)
 {
     /* Without "--", an option of the command could be taken for one of `spawn`. */
     if (n < 2 || n_after_dashes < n - 1)
-        return xstrdup("write a name, then --, then the command, for example: spawn worker -- python3 worker.py");
+        return xstrdup("write a name, then --, then the command, for example: spawn a -- python3 examples/member.py");
     given.spec.name = operands[0];
     given.spec.argv = operands + 1;
 
@@ -134,7 +134,7 @@ const struct command cmd_spawn = {
         "digits, - and _. At most 32 services run. The log keeps the last 10 MB of the output.\n",
     .options = option_rows,
     .notes = "Examples\n"
-             "  pseudo-cluster spawn a -- python3 worker.py\n"
+             "  pseudo-cluster spawn a -- python3 examples/member.py\n"
              "  pseudo-cluster spawn b --ready 'znode /workers/b' -- java -jar worker.jar\n"
              "  pseudo-cluster spawn api --lazy --restart -- ./start.sh\n"
              "  pseudo-cluster spawn web --check 'curl -fsS localhost:8080/health' -- ./web\n"

@@ -199,11 +199,11 @@ EVENT(TRACE_EXITED, "exited", 'd', SUPERVISOR,
       "`damaged`, it has reported damaged data")
 EVENT(TRACE_FAULT, "fault", 'd', SUPERVISOR,
       KEY(TEXT, verb) KEY(TEXT, text) KEY(JSON, targets) KEY(JSON, cut) KEY(JSON, sessions) KEY(TEXT, at) KEY(TEXT, as)
-      KEY(FLAG, fatal) KEY(NUMBER, delay_us) KEY(FLAG, silent) KEY(JSON, blocked),
-      "a fault was injected or removed. Starting a server or sending it a signal is reported by other events, such as "
+      KEY(FLAG, fatal) KEY(NUMBER, delay_us) KEY(FLAG, silent) KEY(JSON, blocked) KEY(NUMBER, successor),
+      "a fault was injected or removed. Starts and signals have other events, such as "
       "`started` and `killed`. With `at`, the fault is scheduled for a step of a write or of a "
       "recovery, and `at` names that step. For a step of a recovery, `as` is the role in which the server must reach "
-      "the step. `cut` lists the links that are cut, each as [from, to]. For a fault of one client, "
+      "the step. `cut` lists the cut links as [from, to]. `successor` is from `stepdown --to`. For a fault of one client, "
       "`sessions` lists its sessions. `fatal` is true if the targets exit at their next write. `delay_us` and `silent` "
       "are options of `slow-clients`. `blocked` lists each `drop-clients --cut` that remains, as [server] or "
       "[server, client]")

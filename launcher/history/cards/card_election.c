@@ -204,12 +204,48 @@ static char *synchronisation_text(const struct card_story *s)
     return bytes_text(&b);
 }
 
+/* Finds the servers that last served as observers, and that have not voted since then. Returns their number. */
+static size_t find_observers(struct server_set *observers, const struct card_story *s)
+{
+    const struct incident *i = s->incident;
+    bool is_decided[MODEL_SIDS] = {false};
+    size_t n = 0;
+    for (size_t at = i->end; at > 0 && events_run_of(s->log, &s->log->events[at - 1]) == i->run; at--) {
+        const struct event_line *e = &s->log->events[at - 1];
+        if (!card_is_of_server(e) || is_decided[e->sid]) continue;
+
+        /* A server that has stopped before the incident takes no part in it. */
+        bool is_observer = e->kind == TRACE_SERVING && i->moments[at - 1].server.role == ROLE_OBSERVER;
+        is_decided[e->sid] = e->kind == TRACE_SERVING || e->kind == TRACE_VOTE || e->kind == TRACE_EXITED;
+        observers->has[e->sid] = is_observer;
+        n += is_observer;
+    }
+    return n;
+}
+
+/* Returns the rule by which the servers have voted, which the caller frees. */
+static char *vote_rule_text(const struct card_story *s)
+{
+    struct bytes b = {0};
+    struct server_set observers = {0};
+    size_t n_observers = find_observers(&observers, s);
+    bytes_printf(&b, "each %s votes for itself, then for ", n_observers ? "voter" : "server");
+    if (election_is_chosen(s->incident, s->log))
+        bytes_printf(&b, "zoo%" PRId64 ", which the command has chosen", s->incident->leader_after);
+    else
+        bytes_printf(&b, "a candidate with a higher epoch, zxid or id");
+    if (n_observers == 0) return bytes_text(&b);
+
+    bytes_printf(&b, ". ");
+    card_put_names(&b, s->form, &observers);
+    bytes_printf(&b, " cannot win, because an observer has no vote");
+    return bytes_text(&b);
+}
+
 void card_add_election_result(struct card *c, const struct card_story *s)
 {
     const struct incident *i = s->incident;
-    if (s->form == FORM_PAGE)
-        add_step(c, s, "Vote", MARK_VOTED,
-                 xstrdup("each server votes for itself, then for a candidate with a higher epoch, zxid or id"));
+    if (s->form == FORM_PAGE) add_step(c, s, "Vote", MARK_VOTED, vote_rule_text(s));
     add_step(c, s, "Elect", MARK_ELECTED, quorum_text(s));
     add_step(
         c, s, "Discover", MARK_ESTABLISHED,

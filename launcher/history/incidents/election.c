@@ -74,11 +74,23 @@ int64_t logged_id(const struct events_log *log, int64_t sid)
     return sid;
 }
 
+bool election_is_chosen(const struct incident *i, const struct events_log *log)
+{
+    const struct event_line *cause = &log->events[i->cause];
+    if (cause->kind != TRACE_FAULT || i->leader_after == NO_SERVER) return false;
+    return FIELD_OR(cause, TRACE_FAULT, successor, NO_SERVER) == i->leader_after;
+}
+
 bool election_reason(struct bytes *b, const struct incident *i, const struct events_log *log)
 {
     struct position_in_election all[SIDS] = {{0}};
     int64_t winner = i->leader_after;
     if (!i->rounds || i->asked || winner < 0 || winner >= SIDS || !i->marks[MARK_ELECTED]) return false;
+    if (election_is_chosen(i, log)) {
+        bytes_printf(b, "zoo%" PRId64 " was elected: `stepdown --to` chose it", winner);
+        return true;
+    }
+
     find_positions(all, i, log);
     struct rivals n = {0};
     int late[SIDS]; /* servers whose votes would have changed the result */

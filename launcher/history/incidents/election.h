@@ -15,5 +15,7 @@ bool election_reason(struct bytes *b, const struct incident *i, const struct eve
 
 /* Returns the id that a server has in the logs of `postmortem`. It differs from `sid` only if it is not in 1 to 255. */
 int64_t logged_id(const struct events_log *log, int64_t sid);
+/* Returns true if `stepdown --to` has chosen the winner of the incident's election. */
+bool election_is_chosen(const struct incident *i, const struct events_log *log);
 
 #endif

@@ -140,18 +140,3 @@ export function episodesOf(incidents, actions) {
   }
   return episodes;
 }
-
-/** Returns the keys that an episode can have. It gets the key of its next incident when the page drops the oldest one.
- * @param {Episode} episode */
-const keysOf = ({ key, incidents }) => (key.startsWith("i") ? incidents.map(({ incident }) => `i${incident}`) : [key]);
-
-/** Returns the number of each episode by its key. The numbers have no gaps, and an episode keeps its number when older ones are dropped.
- * @param {Episode[]} episodes Oldest first.
- * @param {Map<string, number>} before The previous result. */
-export function numberEpisodes(episodes, before) {
-  const known = episodes.findIndex(({ key }) => before.has(key));
-  let start = episodes[0]?.incidents[0]?.incident ?? 1;
-  if (known >= 0) start = Math.max(Number(before.get(episodes[known].key)) - known, 1);
-  else if (before.size > 0) start = Math.max(...before.values()) + 1;
-  return new Map(episodes.flatMap((episode, i) => keysOf(episode).map((key) => [key, start + i])));
-}

@@ -22,6 +22,7 @@ async function open(button) {
 // --- the card, on the page of the ensemble for lessons ---
 
 let lessons = [];
+let call = ""; // the command line prefix for this ensemble
 let shown = 0;
 const results = []; // for each finished lesson: "right" or "wrong", as its prediction was
 
@@ -105,17 +106,28 @@ const drawTable = ({ head, rows, decides }) =>
     html("tbody", {}, ...rows.map((row, i) => html("tr", { class: i === decides ? "decides" : "" }, ...row.map((cell) => html("td", {}, String(cell)))))));
 
 const drawSteps = (steps) =>
-  html("details", {}, html("summary", {}, "Commands and their output"),
-    html("pre", { class: "quoted" }, steps.map(({ command, output }) => `${command.startsWith("client ") ? "" : "$ pseudo-cluster "}${command}\n${output.trimEnd()}\n`).join("\n")));
+    html("details", {}, html("summary", {}, "Commands and their output"),
+         html("pre", {class : "quoted"},
+              steps
+                  .map(({command, output}) =>
+                           `${command.startsWith("client ") ? "" : `$ ${call} `}${command}\n${output.trimEnd()}\n`)
+                  .join("\n")));
 
-/** Shows the menu of the lessons, or on other pages the button that opens them. play(incident) replays an incident. way: the WayReplay. */
-export async function beginLessons(play, way) {
-  replays = { incident: play, way };
-  const answer = await (await ask("lessons")).json();
-  lessons = answer.lessons;
-  at("learn").hidden = answer.here;
-  at("lesson").hidden = !answer.here;
-  at("learn").addEventListener("click", (event) => open(event.currentTarget));
-  document.body.classList.toggle("lessons", answer.here);
-  if (answer.here) drawMenu();
+/**
+ * Shows the menu of the lessons, or on other pages the button that opens them. play(incident) replays an incident.
+ * way: the WayReplay. prefix: the command line prefix.
+ */
+export async function beginLessons(play, way, prefix)
+{
+    call = prefix;
+    replays = {incident : play, way};
+    const answer = await (await ask("lessons")).json();
+    lessons = answer.lessons;
+    at("learn").hidden = answer.here;
+    at("lesson").hidden = !answer.here;
+    at("learn").addEventListener("click", (event) => open(event.currentTarget));
+    document.body.classList.toggle("lessons", answer.here);
+    if (!answer.here) return;
+    at("line").querySelector("label").append(" -C …"); // the button "Copy" adds the folder
+    drawMenu();
 }

@@ -265,7 +265,8 @@ export class Picture {
     if (side) node.label.setAttribute("transform", `translate(${side * (r + 12 + BESIDE / 2)} ${-(bottom + r + 11) / 2})`);
     else node.label.setAttribute("transform", hasTextAbove(angle) ? `translate(${8 * Math.cos(angle)} ${-bottom - r - 14 - 8 * Math.abs(Math.cos(angle))})` : "");
 
-    node.ballot.classList.toggle("shown", state === "looking" && isId(server.vote));
+    // The field `vote` of an observer has the result of the election.
+    node.ballot.classList.toggle("shown", state === "looking" && isId(server.vote) && !server.observer);
     node.ballot.setAttribute("transform", `translate(${r * 1.2 * Math.cos(BALLOT)} ${r * 1.2 * Math.sin(BALLOT)})`);
     node.ballot.lastChild.textContent = server.vote ?? "";
     node.group.setAttribute("aria-label", `${server.name}: ${[...new Set([roleOf(server, true), server.state, ...illsOf(server)])].join(", ")}`);

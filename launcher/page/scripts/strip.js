@@ -1,7 +1,7 @@
 // The strip of commands on the first screen. Its selection decides which episode all cards explain.
-import { hasOutage, numberEpisodes } from "./episodes.js";
+import {hasOutage} from "./episodes.js";
 import { hasLoss } from "./losses.js";
-import { at, html, timeOfDay } from "./show.js";
+import {at, html, plainText, timeOfDay} from "./show.js";
 
 /** @typedef {import("./episodes.js").Episode} Episode */
 
@@ -14,20 +14,29 @@ function effectOf({ incidents }) {
   return incidents.some(hasOutage) ? ["with-outage", "with an outage"] : ["", ""];
 }
 
-/** @type {Map<string, number>} */
-let numbers = new Map();
+/**
+ * Returns the numbers that the incidents of an episode have in `timeline`: "#3", "#3–5", or "" without an incident.
+ * @param {Episode} episode
+ */
+function numbersOf({incidents})
+{
+    const ends = new Set([...incidents.slice(0, 1), ...incidents.slice(-1) ].map(({incident}) => incident));
+    return ends.size > 0 ? `#${[...ends].join("–")}` : "";
+}
 
 /** @param {Episode} episode
  * @param {boolean} isShown */
 function drawEpisode(episode, isShown) {
-  const { key, first, last, incidents } = episode;
-  const [kind, effect] = effectOf(episode);
-  const label = (last.command ?? last.what).replaceAll("`", "");
-  const story = [...new Set([first, last])].map(({ what }) => what).join(", then ").replaceAll("`", "");
-  const listed = incidents.length > 0 && `incident${incidents.length > 1 ? "s" : ""} ${incidents.map(({ incident }) => incident).join(", ")} in the details`;
-  const title = [`${timeOfDay(last.at)} ${story}`, effect, listed].filter(Boolean).join("; ");
-  const number = html("b", {}, `#${numbers.get(key)} `);
-  return html("li", {}, html("button", { type: "button", class: kind, title, "data-episode": key, "aria-current": String(isShown) }, number, label));
+    const {key, first, last} = episode;
+    const [kind, effect] = effectOf(episode);
+    const label = plainText(last.command ?? last.what);
+    const story = [...new Set([ first, last ]) ].map(({what}) => plainText(what)).join(", then ");
+    const title = [ `${timeOfDay(last.at)} ${story}`, effect ].filter(Boolean).join("; ");
+    const number = numbersOf(episode) ? html("b", {}, `${numbersOf(episode)} `) : null;
+    return html("li", {},
+                html("button",
+                     {type : "button", class : kind, title, "data-episode" : key, "aria-current" : String(isShown)},
+                     number, label));
 }
 
 /** @type {{episodes?: Episode[], key?: string}} */
@@ -38,8 +47,7 @@ let drawn = {};
  * @param {Episode} [shown] */
 export function showStrip(episodes, shown) {
   if (episodes === drawn.episodes && shown?.key === drawn.key) return;
-  drawn = { episodes, key: shown?.key };
-  numbers = numberEpisodes(episodes, numbers);
+  drawn = {episodes, key : shown?.key};
 
   /** @type {HTMLElement[]} */
   const items = episodes.map((episode) => drawEpisode(episode, episode.key === shown?.key));

@@ -193,6 +193,8 @@ json_t *cut_links(const struct supervisor *s);
 void op_headline(struct op *o, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Does the same for a fault that follows one client. sessions: an array with its sessions, which is borrowed. */
 void op_headline_of_client(struct op *o, const char *text, json_t *sessions);
+/* Returns the server that `stepdown --to` has chosen; NO_SERVER for each other operation. */
+int64_t op_successor(const struct op *o);
 /* Records and sends a line about a step that the operation has just taken for one server, or for all its targets if v
  * is NULL. Frees the text. */
 void op_report_step(struct op *o, const struct server *v, char *text);

@@ -62,7 +62,7 @@ static bool can_enter(const struct way_server *s)
 }
 
 /* Returns the server that --through names, or NULL with *why. The default is the leader if it can record. */
-static const struct way_server *entry_choose(const struct way *w, const char *through, char **why)
+static const struct way_server *entry_choose(const struct way *w, const char *through, const char *call, char **why)
 {
     const char *role = through ? through : can_enter(way_server(w, w->leader)) ? "leader" : "follower";
     const struct way_server *found = &w->unknown;
@@ -72,7 +72,7 @@ static const struct way_server *entry_choose(const struct way *w, const char *th
         if (strcmp(role, s->id == w->leader ? "leader" : s->observer ? "observer" : "follower") == 0) found = s;
     if (can_enter(found)) return found;
     if (!through)
-        *why = xstrdup("no server is serving clients; run `pseudo-cluster why` to see the reason");
+        *why = xasprintf("no server is serving clients; run `%s why` to see the reason", call);
     else if (found->id == NO_SERVER)
         *why = xasprintf("--through %s: there is no such server; use an id, leader, follower or observer", through);
     else
@@ -86,7 +86,7 @@ static int client_connect(struct recording *r, const struct cluster_status *clus
 {
     char *why = NULL;
     const char *malformed = NULL;
-    const struct way_server *entry = entry_choose(r->way, r->plan->through, &why);
+    const struct way_server *entry = entry_choose(r->way, r->plan->through, r->lines.cluster.call, &why);
     if (!entry) return talk_fail(EXIT_REFUSED, why);
     const char *address = cluster_status_server(cluster, entry->id)->client;
     const struct zk_config config = {.hosts = address, .timeout = SESSION_MS, .tls = cluster_tls(&r->lines.cluster)};

@@ -325,6 +325,10 @@ static int run_learn(const struct command *self, struct globals *g, int argc, ch
         return command_usage(self, "--page shows all lessons; remove the other arguments");
     if (given.part) return run_part(g, only, given.part);
     if (g->dir || g->name) return command_usage(self, "`learn` creates a temporary cluster; remove -C and --name");
+
+    /* A page that opens the lessons passes its own prefix. A command that is copied from a lesson would then strike the
+     * user's cluster. */
+    unsetenv(CALL_VARIABLE);
     struct cluster_handle ensemble;
     struct cluster_handle_options options = {.n = SERVERS, .tick_ms = TICK_MS};
     exit = cluster_handle_start(&ensemble, g, &options);

@@ -21,17 +21,22 @@ const struct command cmd_ui = {
     .name = "ui",
     .args = "[--no-browser]",
     .summary = "Open a live web page of the ensemble, with buttons for faults.",
-    .help = "Click a server, a link or a service to inject a fault. The bar at the bottom shows the command that a button "
-            "runs. You can edit or copy this command. The Heal button runs `heal`, then `resume` for paused servers "
-            "and `restart` for servers that are down.\n"
-            "\n"
-            "The page can replay each incident, such as an election. Press ? to list the keyboard shortcuts. To share "
-            "a replay, save the incidents as a file. To open that file at 6.1 ms of incident 2, for example, append "
-            "#i2@6.1ms to its URL.\n"
-            "\n"
-            "The page is served on 127.0.0.1 until `down`. Anyone with the URL can control the cluster, because the "
-            "URL contains the secret token. The token changes at each start. From another machine, use `ssh -L "
-            "PORT:127.0.0.1:PORT HOST`.\n",
+    .help =
+        "Click a server, a link or a service to inject a fault. The bar at the bottom shows the command that a button "
+        "runs. You can edit or copy this command. The Heal button runs `heal`, then `resume` for paused servers "
+        "and services, and `restart` for servers that are down.\n"
+        "\n"
+        "The verdict has a line for each service that has lost a connection. If its session has ended, the page "
+        "compares "
+        "the ephemeral znodes that it has seen before and after the loss. Open the page before the fault.\n"
+        "\n"
+        "The page can replay each incident, such as an election. Press ? to list the keyboard shortcuts. To share "
+        "a replay, save the incidents as a file. To open that file at 6.1 ms of incident 2, for example, append "
+        "#i2@6.1ms to its URL.\n"
+        "\n"
+        "The page is served on 127.0.0.1 until `down`. Anyone with the URL can control the cluster, because the "
+        "URL contains the secret token. The token changes at each start. From another machine, use `ssh -L "
+        "PORT:127.0.0.1:PORT HOST`.\n",
     .options = option_rows,
     .notes = "Examples\n"
              "  pseudo-cluster ui\n"

@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
+#include "launcher/cli/command.h"
 #include "launcher/page/lessons.h"
 #include "launcher/page/pages.h"
 #include "launcher/protocol/fields.h"
@@ -180,14 +181,14 @@ static void answer_report(struct ui *ui, struct evhttp_request *req)
 /* Answers with the response of a server's AdminServer. name: server id and command, such as "3/connections". */
 static void answer_server(struct ui *ui, struct evhttp_request *req, const char *name)
 {
-    static const char *const commands[] = {"connections", "watches_by_path"};
+    static const char *const allowed[] = {"connections", "watches_by_path", "dump"};
     char *rest;
     long id = strtol(name, &rest, 10);
-    for (size_t i = 0; *rest == '/' && i < sizeof commands / sizeof *commands; i++) {
-        if (strcmp(rest + 1, commands[i]) != 0) continue;
+    for (size_t i = 0; *rest == '/' && i < sizeof allowed / sizeof *allowed; i++) {
+        if (strcmp(rest + 1, allowed[i]) != 0) continue;
         const char *url = ui->host.admin(ui->host.arg, id);
         /* The server may have died since the page has drawn it, which is no error of the page. */
-        if (!*url || !ui_admin_request(ui->host.base, req, url, commands[i], &ui->visits.n))
+        if (!*url || !ui_admin_request(ui->host.base, req, url, allowed[i], &ui->visits.n))
             evhttp_send_reply(req, HTTP_NOCONTENT, "No Content", NULL);
         return;
     }
@@ -294,12 +295,25 @@ static void answer_tool(struct ui *ui, struct evhttp_request *req,
     ui_relay_begin(ui->host.base, req, command, &ui->visits);
 }
 
+/* Returns the error message if a command line begins with a command that the page does not offer, or NULL. The caller
+ * frees it. */
+static char *terminal_only_text(const char *line)
+{
+    line += strspn(line, " ");
+    char *name = xasprintf("%.*s", (int)strcspn(line, " "), line), *text = NULL;
+    const struct verb *v = verb_find(name);
+    if (v ? v->not_in & IN_PAGE : command_find(name) != NULL)
+        text = xasprintf("`%s` needs the terminal; copy the command, and run it there", name);
+    free(name);
+    return text;
+}
+
 /* Executes a verb. The body is {"words": "isolate 2 --one-way in"}; only verbs that the page offers are allowed. */
 static void answer_verb(struct ui *ui, struct evhttp_request *req)
 {
     json_t *body = body_of(req);
-    char *why = NULL;
-    json_t *request = verb_parse(field_string(body, "words"), &why);
+    char *why = terminal_only_text(field_string(body, "words"));
+    json_t *request = why ? NULL : verb_parse(field_string(body, "words"), &why);
     const struct verb *v = request ? verb_find(FIELD(request, any_request, cmd)) : NULL;
     bool later = *field_string(body, "ticket") != '\0';
     if (request && later) FIELD_SET(request, any_request, ticket, field_string(body, "ticket"));

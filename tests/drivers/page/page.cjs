@@ -149,6 +149,7 @@ async function heal(page) {
 }
 
 const scenes = {
+  ...require("./page_controls.cjs"),
   ...require("./page_design.cjs"),
   ...require("./page_election.cjs"),
   ...require("./page_follow.cjs"),
@@ -837,7 +838,8 @@ async function play(browser, address, scene, ...rest) {
   page.on("pageerror", (error) => errors.push(error.message));
   // Browsers report each request to a server that has exited.
   const isExpected = (text) => ["down", "again", "traffic", "clients"].includes(scene) && /ERR_(CONNECTION|EMPTY|INCOMPLETE|SOCKET)|404/.test(text);
-  page.on("console", (message) => message.type() === "error" && !isExpected(message.text()) && errors.push(message.text()));
+  const isRefusal = (text) => scene === "typed" && text.includes("400");
+  page.on("console", (message) => message.type() === "error" && !isExpected(message.text()) && !isRefusal(message.text()) && errors.push(message.text()));
   try {
     await page.goto(address);
     await page.locator(scenes[scene].ready ?? ".server.leader, .results, .verdict").first().waitFor();

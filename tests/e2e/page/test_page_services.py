@@ -70,8 +70,8 @@ class Services(Spawning, browser.Browser):
         self.assertEqual((seen["row"].split(), seen["hidden"]), (["worker", "running", "pid", str(worker["pid"])], []))
         self.assertEqual((seen["output"], seen["markup"]), (MARKUP, 0))
 
-        alive = ["Kill", "Stop", "Restart"]
-        self.assertEqual(seen["buttons"], [[*alive, "Resume"], [*alive, "Pause"], ["Start"], [*alive, "Pause"]])
+        paused, running = (["Kill", "Stop", "Restart", label, "Expire session"] for label in ("Resume", "Pause"))
+        self.assertEqual(seen["buttons"], [paused, running, ["Start"], running])
         self.assertEqual(seen["strip"][2:5], ["#3 pause service:worker", "#4 resume service:worker", "#5 kill service:worker"])
         self.assertRegex(seen["strip"][5], "start.*worker|worker.*start")
 

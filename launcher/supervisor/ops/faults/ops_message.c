@@ -133,6 +133,11 @@ static bool name_successor(struct op *o, const char *text)
     return true;
 }
 
+int64_t op_successor(const struct op *o)
+{
+    return strcmp(o->name, "stepdown") == 0 ? stepping_down(o)->to : NO_SERVER;
+}
+
 static bool begin_stepdown(struct op *o, const json_t *request)
 {
     struct server *leader = leader_now(o->supervisor);

@@ -66,6 +66,8 @@ void op_headline_of_client(struct op *o, const char *text, json_t *sessions)
         FIELDS_SET(event, TRACE_FAULT, (delay_us, pace.delay_us), (silent, pace.silent));
     }
 
+    if (op_successor(o) != NO_SERVER) FIELD_SET(event, TRACE_FAULT, successor, op_successor(o));
+
     bool can_be_fatal = o->fault && o->fault->fatal;
     targets_each(v, o) {
         if (can_be_fatal && o->fault->fatal(s->faults.faults[server_index(v)]))

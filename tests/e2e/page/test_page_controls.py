@@ -1,0 +1,106 @@
+"""Tests the buttons, the keys and the command bar of the page in a browser. The scenes are in page_controls.cjs."""
+import json
+import os
+import sys
+
+import browser
+import harness
+import needs
+import sample_service
+from ensemble import program
+
+
+@harness.peers
+class Controls(browser.Browser):
+    def launcher(self, folder: str) -> list[str]:
+        return [program("pseudo-cluster"), "-C", folder]
+
+    def test_no_command_of_a_lesson_selects_the_cluster_of_the_user(self) -> None:
+        folder = self.page(3)
+        seen = self.see("lessonCommands")
+        self.assertRegex(seen["copied"], r" -C \S+ kill 2$")
+        self.assertTrue(any(" why" in command for command in seen["commands"]), seen)
+        for command in seen["copied"], *seen["commands"]:
+            self.assertRegex(command, r"pseudo-cluster -C \S+/pseudo-cluster-")
+            self.assertNotIn(folder + " ", command)
+
+    def test_the_button_heal_resumes_services_and_the_command_does_not(self) -> None:
+        folder = self.page(3)
+        for name in "a", "b":
+            self.ok(folder, "spawn", name, "--lazy", "--", "sleep", "600")
+        seen = self.see("healService", *self.launcher(folder))
+        self.assertEqual(seen["before"], ["Service a is paused", "Service b is paused"])
+        self.assertEqual(seen["commands"], "heal; resume service:a,service:b")
+        self.assertEqual([service["state"] for service in self.status(folder)["services"]], ["running", "running"])
+
+        self.ok(folder, "pause", "service:a")
+        self.ok(folder, "heal")
+        self.assertEqual(self.status(folder)["services"][0]["state"], "paused")
+
+    def test_a_click_at_the_same_place_counts_after_another_selection(self) -> None:
+        self.page(5)
+        self.assertEqual(self.see("killTwo")["outcomes"], ["kill 1: done", "kill 2: done"])
+
+    def test_an_observer_has_no_vote(self) -> None:
+        folder = self.cluster()
+        self.ok(folder, "up", "5", "--observers", "1")
+        self.ok(folder, "kill", "leader")
+        self.ok(folder, "wait", "serving", "=", "5")
+        self.open(folder)
+        seen = self.see("ballots")
+        self.assertNotIn(6, seen["voters"])
+        self.assertGreaterEqual(len(seen["voters"]), 3)
+        self.assertIn("zoo6 cannot win, because an observer has no vote", seen["card"])
+
+    def test_the_card_names_the_choice_of_stepdown(self) -> None:
+        folder = self.page(3)
+        self.ok(folder, "stepdown", "--to", "1")
+        card = self.see("ballots")["card"]
+        self.assertIn("zoo1 won because stepdown --to chose it", card)
+        self.assertNotIn("higher", card)
+
+        self.ok(folder, "stepdown")
+        self.assertRegex(self.see("ballots")["card"], "(?s)won because it has the highest.*a higher epoch")
+
+    def test_an_incident_has_the_number_of_timeline(self) -> None:
+        folder = self.page(3)
+        seen = self.see("numbers", *self.launcher(folder))
+        number = self.objects(folder, "timeline")[-1]["incident"]
+        self.assertEqual((seen["strip"][1:], seen["listed"]), (["traffic started", f"#{number} kill leader"], str(number)))
+
+    @needs.SOCK_DIAG.required
+    def test_the_data_drop_the_znode_of_an_expired_session_without_a_reading(self) -> None:
+        folder = self.page(1)
+        for name in "a", "b":
+            self.ok(folder, "spawn", name, "--", sys.executable, "-B", sample_service.__file__, name, "give-up")
+        self.assertIn("/b", self.see("dropsZnode", *self.launcher(folder))["paths"])
+
+    def test_a_report_without_a_diagram_ignores_p_and_has_no_backticks(self) -> None:
+        path = os.path.join(self.folder, "report.html")
+        service = [sys.executable, "-B", sample_service.__file__, "a", "crash"]
+        self.objects(None, "drill", "--only", "leader-dies", "--within", "1s", "--report", path, "--", *service, code=1)
+        self.address = "file://" + path
+        seen = self.see("pressP")
+        self.assertTrue(seen["isVisible"])
+        self.assertNotIn("`", seen["text"])
+        self.assertGreater(seen["commands"], 0, seen)
+
+    def test_the_bar_names_the_terminal_for_its_commands(self) -> None:
+        self.page(3)
+        steps = [("Kill the leader", "status"), ("Write a znode", "timeline --last 1"), ("Kill the leader", "statuss")]
+        first, second, unknown = self.see("typed", json.dumps(steps))["outcomes"]
+        self.assertIn("status needs the terminal", first)
+        self.assertIn("timeline needs the terminal", second)
+        self.assertIn("no such command", unknown)
+
+    def test_the_advice_of_a_write_without_a_quorum_selects_the_cluster(self) -> None:
+        folder = self.page(3)
+        self.assertRegex(self.see("writeWithoutQuorum", *self.launcher(folder))["outcome"], r"pseudo-cluster -C \S+ why")
+
+    def test_all_events_show_commands_without_backticks(self) -> None:
+        folder = self.page(1)
+        client = self.kazoo(self.status(folder)["connect"])
+        self.ok(folder, "expire", hex(client.client_id[0]))
+        seen = self.see("allEvents")
+        self.assertGreater(seen["commands"], 0, seen)
+        self.assertEqual([line for line in seen["lines"] if "`" in line], [])
