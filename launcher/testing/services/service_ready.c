@@ -26,6 +26,8 @@ enum {
     POLL_PAUSE_MS = 15
 };
 
+enum ready_state { READY_NOT_YET, READY_NOW, READY_BLOCKED, READY_ENDED };
+
 struct readiness {
     struct cluster_handle *ensemble;
     const struct ready_wait *wait;
@@ -36,6 +38,9 @@ struct readiness {
     struct ready_condition condition; /* parsed is NULL without --ready */
     char *unmet;                      /* why it is false or unknown, or NULL */
     bool needs_session, has_check;
+    enum ready_state state;
+    bool is_over; /* the wait has ended; with READY_NOT_YET, it has failed if there was anything to wait for */
+    bool is_reported;
 
     /* The present process. */
     int64_t pid;
@@ -191,8 +196,6 @@ static bool has_settled(const struct readiness *r)
 }
 
 /* --- one poll --- */
-
-enum ready_state { READY_NOT_YET, READY_NOW, READY_BLOCKED, READY_ENDED };
 
 static bool condition_holds(struct readiness *r)
 {
@@ -368,67 +371,105 @@ static void report_start(const struct readiness *r, enum ready_state state, json
     bytes_free(&b);
 }
 
-static enum ready_state poll_until_ready(struct readiness *r)
+static bool has_wait(const struct readiness *r)
 {
-    progress_begin("waiting until service %s is ready", FIELD(r->service, status_service, name));
-    enum ready_state state;
-    for (;;) {
-        int64_t began_us = clock_us();
-        state = look(r);
-        if ((state == READY_NOW || state == READY_BLOCKED) && !mark(r, state)) state = READY_NOT_YET;
-
-        /* The limit also ends a running check, whose output is needed. */
-        bool has_timed_out = clock_us() >= r->until_us && !r->check.is_running;
-        if (state != READY_NOT_YET || has_timed_out || r->check.state == HEALTH_FAILED) break;
-
-        /* The pause leaves at least half of the time to the service. */
-        int64_t took_ms = (clock_us() - began_us) / US_PER_MS;
-        poll(NULL, 0, took_ms > POLL_PAUSE_MS ? (int)took_ms : POLL_PAUSE_MS);
-    }
-    progress_end();
-    return state;
+    return r->needs_session || r->condition.parsed || r->has_check;
 }
 
-void service_await_ready(struct cluster_handle *ensemble, const struct ready_wait *wait, json_t *end)
+static void readiness_begin(struct readiness *r, json_t *end)
 {
-    struct readiness r = {.ensemble = ensemble, .wait = wait, .until_us = wait->until_us};
-    read_service(&r);
+    read_service(r);
 
     char *why = NULL;
-    const char *ready = FIELD(r.service, status_service, ready);
-    if (*ready) ready_condition_parse(&r.condition, ready, &why);
+    const char *ready = FIELD(r->service, status_service, ready);
+    if (*ready) ready_condition_parse(&r->condition, ready, &why);
     free(why);
-    r.needs_session = !r.condition.parsed && !FIELD(r.service, status_service, lazy);
-    r.has_check = FIELD_HAS(r.service, status_service, checker);
-    const json_t *events = FIELD(r.service, status_service, events);
-    r.pid = FIELD(json_array_get(events, json_array_size(events) - 1), TRACE_SERVICE, pid);
+    r->needs_session = !r->condition.parsed && !FIELD(r->service, status_service, lazy);
+    r->has_check = FIELD_HAS(r->service, status_service, checker);
+    const json_t *events = FIELD(r->service, status_service, events);
+    r->pid = FIELD(json_array_get(events, json_array_size(events) - 1), TRACE_SERVICE, pid);
+    r->is_over = !has_wait(r) || !r->service;
 
-    if (FIELD(r.service, status_service, was_forced)) {
+    if (FIELD(r->service, status_service, was_forced)) {
         struct bytes note = {0};
-        service_put_forced(&note, FIELD(r.service, status_service, name));
+        service_put_forced(&note, FIELD(r->service, status_service, name));
         note.len--; /* the line feed */
         add_note(end, &note);
         bytes_free(&note);
     }
+}
 
-    bool waits = r.needs_session || r.condition.parsed || r.has_check;
-    enum ready_state state = waits && r.service ? poll_until_ready(&r) : READY_NOT_YET;
-    if (!r.service)
-        result_add_failure(end, EXIT_FAILED, FIELD_OR(r.listing, result_line, error, "the cluster has stopped"));
-    else if (state == READY_ENDED)
-        report_end(&r, end);
-    else if (state == READY_NOT_YET && waits)
-        report_timeout(&r, end);
+static void readiness_poll(struct readiness *r)
+{
+    r->state = look(r);
+    if ((r->state == READY_NOW || r->state == READY_BLOCKED) && !mark(r, r->state)) r->state = READY_NOT_YET;
+
+    /* The limit also ends a running check, whose output is needed. */
+    bool has_timed_out = clock_us() >= r->until_us && !r->check.is_running;
+    r->is_over = r->state != READY_NOT_YET || has_timed_out || r->check.state == HEALTH_FAILED;
+}
+
+static void readiness_report(struct readiness *r, json_t *end)
+{
+    if (!r->service)
+        result_add_failure(end, EXIT_FAILED, FIELD_OR(r->listing, result_line, error, "the cluster has stopped"));
+    else if (r->state == READY_ENDED)
+        report_end(r, end);
+    else if (r->state == READY_NOT_YET && has_wait(r))
+        report_timeout(r, end);
     else
-        report_start(&r, state, end);
+        report_start(r, r->state, end);
 
-    json_t *row = json_deep_copy(r.service);
+    json_t *row = json_deep_copy(r->service);
     service_drop_private_fields(row);
     FIELD_SET(end, ready_result, service, row);
-    ready_condition_free(&r.condition);
-    json_decref(r.listing);
-    map_free(&r.crashed);
-    service_check_clear(&r.check);
-    free(r.foreign);
-    free(r.unmet);
+}
+
+static void readiness_free(struct readiness *r)
+{
+    ready_condition_free(&r->condition);
+    json_decref(r->listing);
+    map_free(&r->crashed);
+    service_check_clear(&r->check);
+    free(r->foreign);
+    free(r->unmet);
+}
+
+void services_await_ready(struct cluster_handle *ensemble, const struct ready_wait *waits, size_t n, json_t *end)
+{
+    struct readiness *all = xcalloc(n, sizeof *all);
+    for (size_t i = 0; i < n; i++) {
+        all[i] = (struct readiness){.ensemble = ensemble, .wait = &waits[i], .until_us = waits[i].until_us};
+        readiness_begin(&all[i], end);
+    }
+    if (!all[0].is_over)
+        progress_begin("waiting until service %s is ready", FIELD(all[0].service, status_service, name));
+
+    /* `end` can contain the failure of an earlier wait. */
+    size_t n_errors = json_array_size(FIELD(end, result_line, error_lines));
+    for (size_t n_left = n; n_left > 0;) {
+        int64_t began_us = clock_us();
+        for (struct readiness *r = all; r < all + n && n_left > 0; r++) {
+            if (r->is_reported) continue;
+            if (!r->is_over) readiness_poll(r);
+            if (!r->is_over) continue;
+
+            progress_end();
+            readiness_report(r, end);
+            r->is_reported = true;
+            n_left = json_array_size(FIELD(end, result_line, error_lines)) > n_errors ? 0 : n_left - 1;
+        }
+
+        /* The pause leaves at least half of the time to the services. */
+        int64_t took_ms = (clock_us() - began_us) / US_PER_MS;
+        if (n_left > 0) poll(NULL, 0, took_ms > POLL_PAUSE_MS ? (int)took_ms : POLL_PAUSE_MS);
+    }
+
+    for (size_t i = 0; i < n; i++) readiness_free(&all[i]);
+    free(all);
+}
+
+void service_await_ready(struct cluster_handle *ensemble, const struct ready_wait *wait, json_t *end)
+{
+    services_await_ready(ensemble, wait, 1, end);
 }

@@ -322,17 +322,17 @@ static bool start_instances(struct testbed *t)
     if (o->load && !t->problem) launch_load(t, variables);
     json_decref(variables);
 
-    for (int number = 1; number <= o->instances && !t->problem; number++) {
-        testbed_report_step("waiting until instance %d is ready", number);
-        const struct ready_wait wait = {.globals = &t->globals,
-                                        .earlier = &earlier,
-                                        .id = t->instances[number].id,
-                                        .until_us = clock_us() + (o->service.timeout_ms * US_PER_MS)};
-        json_t *end = json_object();
-        service_await_ready(&t->ensemble, &wait, end);
-        if (FIELD(end, result_line, exit)) testbed_fail(t, EXIT_REFUSED, xstrdup(FIELD(end, result_line, error)));
-        json_decref(end);
-    }
+    testbed_report_step("waiting until the service is ready");
+    struct ready_wait waits[INSTANCES_MOST];
+    for (int number = 1; number <= o->instances; number++)
+        waits[number - 1] = (struct ready_wait){.globals = &t->globals,
+                                                .earlier = &earlier,
+                                                .id = t->instances[number].id,
+                                                .until_us = clock_us() + (o->service.timeout_ms * US_PER_MS)};
+    json_t *end = json_object();
+    if (!t->problem) services_await_ready(&t->ensemble, waits, (size_t)o->instances, end);
+    if (FIELD(end, result_line, exit)) testbed_fail(t, EXIT_REFUSED, xstrdup(FIELD(end, result_line, error)));
+    json_decref(end);
 
     t->start_took_us = clock_us() - t->globals.started_us;
     map_free(&earlier);

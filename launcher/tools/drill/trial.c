@@ -208,6 +208,14 @@ static void keep_certain(struct routine_differences *d)
     d->n = kept;
 }
 
+/* Returns true if a further session or znode has just appeared. If it stays, the start may have been unfinished. */
+static bool has_young_surplus(const struct routine_differences *d)
+{
+    for (size_t i = 0; i < d->n; i++)
+        if (d->all[i].is_present && !d->all[i].is_certain && d->all[i].found > d->all[i].expected) return true;
+    return false;
+}
+
 static void note_presence(struct waiting *w, const struct sampler *s, const struct routine_differences *d)
 {
     bool differs = false;
@@ -256,6 +264,7 @@ static bool judge_look(struct sampler *s, const struct drill_fault *fault, struc
         return j->differences.n == 0 || j->message || s->testbed->problem;
     }
 
+    if (has_young_surplus(&j->differences)) until_us += ROUTINE_US;
     if (j->differences.n > 0 && s->at_us < until_us) {
         const struct routine_item *item = j->differences.all[0].item;
         testbed_report_step("%s: waiting for the routine (%s%s%s)", fault->title, routine_rule_name(item->rule),

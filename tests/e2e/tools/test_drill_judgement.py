@@ -1,0 +1,106 @@
+"""Tests how `drill` makes a service work, how it judges the results, and what it reports."""
+import json
+import os
+import pathlib
+import shlex
+import sys
+from concurrent.futures import ThreadPoolExecutor
+from typing import Any
+
+import harness
+import launcher_case
+import needs
+from service_case import IDLE
+from transcript_player import TOP
+
+
+def service(kind: str) -> list[str]:
+    return ["--", sys.executable, "-B", os.path.join(TOP, "tests", "support", "drill_work.py"), kind]
+
+
+class Case(launcher_case.Case):
+    limit = 300
+
+    def drill(self, faults: str, *args: str, code: int = 0) -> dict[str, Any]:
+        """Returns the lines of --json: the results by their faults, the last "routine", and "end"."""
+        lines = self.objects(None, "drill", "--only", faults, "--within", "3s", *args, code=code)
+        return {line.get("fault") or ("end" if "end" in line else "routine"): line for line in lines}
+
+
+class Testbed(Case):
+    def test_an_empty_load_is_refused(self) -> None:
+        for args in (["--load", " "], ["--load", "true", "--instances", "32"]):
+            self.assertEqual(self.pc(None, "drill", *args, "--", "true")[0], 2, args)
+
+    def test_only_the_user_limits_the_connections(self) -> None:
+        for options, limit in (([], 0), (["--set", "maxClientCnxns=7"], 7)):
+            error = self.drill("frozen", *options, "--setup", "grep maxClientCnxns $PSEUDO_CLUSTER_DIR/confs/zoo1.cfg; false", "--", "true", code=4)["end"]["error"]
+            self.assertIn(f"| maxClientCnxns={limit}", error)
+
+    def test_a_crashed_server_is_not_the_fault_of_the_service(self) -> None:
+        crash = "kill -9 $(pseudo-cluster --json status | grep -o '\"pid\": *[0-9]*' | tail -n 1 | tr -dc 0-9); pseudo-cluster wait serving = 2"
+        error = self.drill("leader-dies", "--lazy", "--setup", crash, "--", *IDLE, code=125)["end"]["error"]
+        self.assertIn("zoo3 has crashed", error)
+
+    def test_the_folders_lie_outside_the_private_one_and_a_kept_one_contains_them(self) -> None:
+        look = ('import json, os, pathlib as p, sys; sys.exit(json.dumps([not os.listdir(os.environ["PSEUDO_CLUSTER_SHARED"]), '
+                '*(f.stat().st_mode & 1 for v in ("TMPDIR", "PSEUDO_CLUSTER_SHARED") for f in (p.Path(os.environ[v]), *list(p.Path(os.environ[v]).parents)[:2]))]))')
+        error = self.drill("frozen", "--keep", "--", sys.executable, "-c", look, code=4)["end"]["error"]
+        self.assertIn("| " + json.dumps([True] + [1] * 6), error)
+        (kept,) = pathlib.Path(self.folder).glob("pseudo-cluster-*")
+        self.assertEqual(sorted(os.listdir(kept / "tmp")), ["1", "shared"])
+
+    def test_the_instances_are_awaited_together(self) -> None:
+        # The first instance is never ready, so only a wait for both finds the exit of the second one.
+        error = self.drill("frozen", "--instances", "2", "--", "sh", "-c", "[ $PSEUDO_CLUSTER_INSTANCE = 1 ] && read -r _", code=4)["end"]["error"]
+        self.assertIn("instance-2 exited", error)
+
+
+@harness.slow
+class Judgement(Case):
+    def side_by_side(self, *trials: Any) -> list[Any]:
+        """A drill mostly waits, so several of them share the time of one."""
+        with ThreadPoolExecutor(len(trials)) as pool:
+            return list(pool.map(lambda trial: trial(), trials))
+
+    def test_results_count_and_not_attempts(self) -> None:
+        refused, orphan, idle = self.side_by_side(lambda: self.drill("session-expired", "--within", "6s", *service("loses-password"), code=1)["session-expired"],
+                                                  lambda: self.drill("leader-dies", *service("lacks-parent")),
+                                                  lambda: self.ok(None, "drill", "--only", "leader-dies", *service("on-demand")).splitlines())
+        self.assertEqual([(d["rule"], d["path"]) for d in refused["differences"]], [("results", "set /offsets")])
+        self.assertIn("NoAuth", refused["summary"])
+        self.assertIn("`multi /app/member` is refused with NoNode", orphan["routine"]["idle"])
+        self.assertEqual(orphan["end"]["idle"], orphan["routine"]["notes"][0])
+        self.assertEqual(["--load and --check" in line for line in (idle[1], idle[-1])], [True, True])
+
+    @needs.SOCK_DIAG.required
+    def test_each_instance_has_its_own_load_and_its_own_watches(self) -> None:
+        load = 'touch "$PSEUDO_CLUSTER_SHARED/$PORT"; pseudo-cluster cli create -e /of-load; exit 1'
+        loaded, lost = self.side_by_side(
+            lambda: self.drill("leader-dies", "--instances", "2", "--load", load, "--check", 'test -e "$PSEUDO_CLUSTER_SHARED/$PORT"', *service("on-demand")),
+            lambda: self.drill("frozen", "--instances", "2", *service("watches-once"), code=1)["frozen"])
+        self.assertEqual([loaded["routine"].get(key) for key in ("sessions", "ephemerals", "watches", "idle")], [2, 0, 2, None])
+        self.assertEqual([(d["rule"], d["expected"], d["found"]) for d in lost["differences"]], [("watchers", 2, 1)])
+
+    def test_a_slow_start_or_check_gets_its_time(self) -> None:
+        late_znode, late_session, _, _ = self.side_by_side(
+            lambda: self.drill("session-expired", "--within", "5s", *service("late-znode"), code=1),
+            lambda: self.drill("session-expired", "--within", "9s", *service("late-session"), code=1),
+            lambda: self.drill("session-expired", "--restart", *service("slow-start")),
+            lambda: self.drill("leader-dies", "--within", "5s", "--lazy", "--check", "sleep 2.5", "--", *IDLE))
+        for lines in (late_znode, late_session):
+            self.assertEqual((lines["routine"]["ephemerals"], lines["session-expired"]["differences"][0]["found"]), (1, 0))
+
+    def test_the_explanation_fits_the_failure(self) -> None:
+        degraded = "pseudo-cluster assert serving = 3 || { echo first; echo degraded; exit 7; }"
+        again, exists, check, shared = self.side_by_side(
+            lambda: self.drill("session-expired,frozen", *service("twice"), code=1)["frozen"],
+            lambda: self.drill("start-in-outage", "--within", "20s", *service("creates-once"), code=1)["start-in-outage"],
+            lambda: self.drill("leader-dies", "--lazy", "--check", degraded, "--", *IDLE, code=1)["leader-dies"],
+            lambda: self.pc(None, "drill", "--only", "leader-dies,session-expired", "--within", "1s", "--setup", "echo >>setups", *service("watches-once"))[1])
+        self.assertIn("session-expired,frozen", shlex.split(again["again"]))
+        self.assertNotIn("--ignore", again["remedy"])
+        self.assertIn("ephemeralOwner", exists["remedy"])
+        self.assertRegex(check["summary"], ": degraded$")
+        self.assertEqual([shared.count(text) for text in ("FAIL", "--ignore /packages\n", "again:")], [2, 1, 2])
+        self.assertEqual(pathlib.Path(self.folder, "setups").read_text(), "\n" * 3)  # one run without a fault serves both

@@ -1,0 +1,109 @@
+"""Services for the tests of how `drill` judges.
+
+usage: drill_work.py KIND
+  loses-password   writes a protected znode, and has no password in its second session
+  lacks-parent     repeats a multi that gets NoNode
+  watches-once     sets its watch only in its first session
+  on-demand        reads /limits with a watch when the load has created a file for its instance
+  late-znode       registers 7 s after it has connected, and only once
+  late-session     has a short session, and registers once in a second one that begins 6 s later
+  slow-start       needs 8 s to start, and exits when its session has expired
+  twice            registers in its first two sessions
+  creates-once     exits if its persistent znode exists"""
+import contextlib
+import os
+import signal
+import sys
+import threading
+import time
+
+from kazoo.client import KazooClient, KazooState
+from kazoo.exceptions import KazooException
+from kazoo.security import make_digest_acl
+
+
+def connect(**more):
+    zk = KazooClient(os.environ["ZOOKEEPER_CONNECT"], timeout=4, connection_retry={"max_tries": -1, "max_delay": 0.5}, command_retry={"max_tries": -1}, **more)
+    zk.start(3600)
+    return zk
+
+
+def expiry_of(zk):
+    lost = threading.Event()
+    zk.add_listener(lambda state: lost.set() if state == KazooState.LOST else None)
+    return lost
+
+
+def repeat(request, until):
+    while not until.wait(0.2):
+        with contextlib.suppress(KazooException):
+            request()
+
+
+def register(zk):
+    zk.retry(zk.create, "/worker", ephemeral=True)
+
+
+def loses_password():
+    first = connect(auth_data=[("digest", "app:pw")])
+    first.create("/offsets", acl=[make_digest_acl("app", "pw", all=True)])
+    repeat(lambda: first.set("/offsets", b"1"), expiry_of(first))
+    first.stop()
+    second = connect()
+    repeat(lambda: second.set("/offsets", b"1"), threading.Event())
+
+
+def lacks_parent():
+    zk = connect()
+
+    def write():
+        multi = zk.transaction()
+        multi.check("/", 0)
+        multi.create("/app/member")
+        multi.commit()
+    repeat(write, threading.Event())
+
+
+def watches_once():
+    connect().exists("/packages", print)
+
+
+def on_demand():
+    zk = connect()
+    request = os.path.join(os.environ["PSEUDO_CLUSTER_SHARED"], os.environ["PORT"])
+    repeat(lambda: os.path.exists(request) and zk.exists("/limits", print), threading.Event())
+
+
+def late_znode():
+    zk = connect()
+    time.sleep(7)
+    register(zk)
+
+
+def late_session():
+    connect().stop()
+    time.sleep(6)
+    register(connect())
+
+
+def slow_start():
+    time.sleep(8)
+    zk = connect()
+    register(zk)
+    expiry_of(zk).wait()
+    os._exit(1)
+
+
+def twice():
+    zk = connect()
+    register(zk)
+    expiry_of(zk).wait()
+    register(zk)
+
+
+def creates_once():
+    connect().create("/settings")
+
+
+globals()[sys.argv[1].replace("-", "_")]()
+signal.pause()
