@@ -159,21 +159,25 @@ static char *text_cell(const char *text)
     return bytes_text(&b);
 }
 
-static char *process_cell(const char *process, int64_t session)
+/* The column SERVICE is the last one, so that it moves no other. It exists only if a session has a service. */
+static size_t count_columns(size_t most)
 {
-    struct bytes b = {0};
-    line_put(&b, process, strlen(process));
-    if (service_of(session)) bytes_printf(&b, " (service %s)", service_of(session));
-    return bytes_text(&b);
+    return service_names.count > 0 ? most : most - 1;
+}
+
+static char *service_cell(int64_t session)
+{
+    return xstrdup(service_of(session) ? service_of(session) : "-");
 }
 
 static void put_table(struct bytes *b, const struct sessions *s, const struct request_counts *counts)
 {
-    enum { COLUMNS = 9 };
-    static const char *const headings[COLUMNS] = {"SESSION", "SERVER",     "FROM",    "PID",     "PROCESS",
-                                                  "TIMEOUT", "EPHEMERALS", "WATCHES", "REQUESTS"};
+    enum { COLUMNS = 10 };
+    static const char *const headings[COLUMNS] = {"SESSION", "SERVER",     "FROM",    "PID",      "PROCESS",
+                                                  "TIMEOUT", "EPHEMERALS", "WATCHES", "REQUESTS", "SERVICE"};
+    const size_t columns = count_columns(COLUMNS);
     char **cells = xcalloc((s->n + 1) * COLUMNS, sizeof *cells), **cell = cells;
-    for (size_t i = 0; i < COLUMNS; i++) *cell++ = xstrdup(headings[i]);
+    for (size_t i = 0; i < columns; i++) *cell++ = xstrdup(headings[i]);
 
     connections_each(c, s) {
         const struct figures f = figures_of(c, s, counts);
@@ -183,14 +187,15 @@ static void put_table(struct bytes *b, const struct sessions *s, const struct re
         *cell++ = xasprintf("zoo%" PRId64, c->at->server->id);
         *cell++ = text_cell(c->from);
         *cell++ = number_cell(c->pid ? c->pid : UNKNOWN);
-        *cell++ = process_cell(*c->process ? c->process : "-", c->session);
+        *cell++ = text_cell(*c->process ? c->process : "-");
         *cell++ = bytes_text(&timeout);
         *cell++ = number_cell(f.n_ephemerals);
         *cell++ = number_cell(f.n_watches);
         *cell++ = number_cell(f.n_requests);
+        if (columns == COLUMNS) *cell++ = service_cell(c->session);
     }
 
-    table_put_for_output(b, (const char *const *)cells, COLUMNS, s->n + 1);
+    table_put_for_output(b, (const char *const *)cells, columns, s->n + 1);
     while (cell > cells) free(*--cell);
     free(cells);
 }
@@ -228,10 +233,11 @@ struct disconnected_object {
 
 static void print_disconnected(const struct globals *g, const struct sessions *s, const struct request_counts *counts)
 {
-    enum { COLUMNS = 4 };
-    static const char *const headings[COLUMNS] = {"SESSION", "PID", "PROCESS", "EPHEMERALS"};
+    enum { COLUMNS = 5 };
+    static const char *const headings[COLUMNS] = {"SESSION", "PID", "PROCESS", "EPHEMERALS", "SERVICE"};
+    const size_t columns = count_columns(COLUMNS);
     char **cells = xcalloc((s->disconnected.n + 1) * COLUMNS, sizeof *cells), **cell = cells;
-    for (size_t i = 0; i < COLUMNS; i++) *cell++ = xstrdup(headings[i]);
+    for (size_t i = 0; i < columns; i++) *cell++ = xstrdup(headings[i]);
 
     usage_each(item, &s->disconnected) {
         if (usage_list_of(&counts->own, item->session).n > 0) continue;
@@ -243,8 +249,9 @@ static void print_disconnected(const struct globals *g, const struct sessions *s
 
         *cell++ = xasprintf("0x%" PRIx64, (uint64_t)item->session);
         *cell++ = number_cell(pid);
-        *cell++ = process_cell(name, item->session);
+        *cell++ = text_cell(name);
         *cell++ = number_cell((int64_t)owned.n);
+        if (columns == COLUMNS) *cell++ = service_cell(item->session);
         if (!g->json) continue;
 
         json_t *line = OBJECT(disconnected_object, (session, item->session), (pid, number_json(pid)),
@@ -256,8 +263,8 @@ static void print_disconnected(const struct globals *g, const struct sessions *s
     }
 
     struct bytes b = {0};
-    size_t rows = (size_t)(cell - cells) / COLUMNS;
-    if (!g->json && rows > 1) table_put_for_output(&b, (const char *const *)cells, COLUMNS, rows);
+    size_t rows = (size_t)(cell - cells) / columns;
+    if (!g->json && rows > 1) table_put_for_output(&b, (const char *const *)cells, columns, rows);
     if (!g->json && rows == 1) bytes_printf(&b, "each session has a connection\n");
     talk_print(&b);
     while (cell > cells) free(*--cell);

@@ -125,9 +125,10 @@ static void take_change(struct service_lines *l, const struct session_trail *tra
     const struct session_connection *last = &trail->last;
     const struct lost_session *loss = latest_loss(l, service);
     if (last->lost_us) {
-        /* A line counts each returned session once. */
-        for (enum line_kind kind = LINE_RECONNECTED; kind < LINE_KINDS; kind++)
-            if (last->connected_us >= service->lines[kind].first_us) finish_line(l, service, kind);
+        /* A line counts each session once. */
+        for (const struct open_line *line = &service->lines[LINE_RECONNECTED]; line < service->lines + LINE_KINDS;
+             line++)
+            if (line->n > 0 && last->connected_us >= line->first_us) finish_lines(l, service, INT64_MAX);
         bytes_put(&service->lost, &(struct lost_session){trail->session, last->lost_us}, sizeof *loss);
         add_change(l, service, LINE_LOST, last, 0);
         return;

@@ -64,12 +64,14 @@ class Names(Case):
         self.do("spawn a --", "sh", "-c", '"$@" | cat', "sh", *sample("a", "give-up"))
         session, = self.objects(self.at, "sessions")
         self.assertEqual(session["service"], "a")
-        self.assertIn("(service a)", self.do("sessions"))
+        headings, row = (line.split() for line in self.do("sessions").splitlines())
+        self.assertEqual((headings[-1], row[-1], row[4:6]), ("SERVICE", "a", [session["process"], "30"]))
         self.assertIn("service a", self.done(self.at, "why", session["session"])["summary"])
         self.assertIn("service a", self.pc(self.at, "assert", "writes-without-lock", "/a", "lock:/lock", "since:start", "=", "0")[2])
 
         self.do("drop-clients all")
         self.assertEqual([row["service"] for row in self.objects(self.at, "sessions", "--disconnected")], ["a"])
+        self.assertEqual(self.do("sessions --disconnected").splitlines()[1].split()[2:], [session["process"], "1", "a"])
 
     def test_why_names_a_crashed_service(self) -> None:
         self.do("spawn a --", *sample("a", "crash"))
@@ -103,6 +105,19 @@ class Connections(Case):
         incidents = self.objects(self.at, "timeline")
         self.assertEqual([incident["kind"] for incident in incidents][:4], ["boot", "service", "restart", "expire"])
         self.assertEqual([event for incident in incidents for event in incident["facts"] if "inferred" in event], [])
+
+    def test_the_sessions_of_a_service_share_a_line(self) -> None:
+        self.do("spawn a --ready", "ephemerals = 3", "--", "sh", "-c", 'for n in x y z; do "$@" $n return & done; wait', "sh", *sample("", "")[:3])
+        followed = self.follow("watch", "--lines")
+        wait_for("the first line", followed.read_text)
+        self.do("restart 1")
+
+        # No further event follows the last reconnect.
+        wait_for("the line of the reconnects", lambda: "reconnected" in followed.read_text())
+        self.do("wait clients")
+        for text in followed.read_text(), self.do("timeline"):
+            self.assertEqual(re.findall(r"service a lost (\d+)", text), ["3"], text)
+        self.assertEqual(re.findall(r"service a reconnected (\d+)", self.do("timeline")), ["3"])
 
 
 class Waits(Case):

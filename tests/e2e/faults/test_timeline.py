@@ -541,6 +541,24 @@ class WhySession(Case):
         text, told = self.why(folder, self.hexed(c))
         self.assertEqual({cause for cause, _ in self.causes(told)}, {"expire"})
 
+    def test_only_its_last_server_can_disconnect_it(self):
+        folder = self.up(3)
+        first, second = self.others(folder, self.leader(folder)["name"])
+        c = self.session(self.address(folder, first))
+        again = wire.Conn(self.address(folder, second))
+        self.addCleanup(again.drop)
+        again.resume(c.session)
+        c.drop()
+        self.wait_facts(folder, "session-left", self.hexed(c))
+        told = self.why(folder, self.hexed(c))[1]
+        self.assertEqual((told["well"], self.causes(told)), (True, {("connected", int(second[3:]))}))
+
+        self.ok(folder, "kill", second)
+        self.ok(folder, "start", second)
+        told = self.why(folder, self.hexed(c))[1]
+        self.assertFalse(told["well"])
+        self.assertIn(("server-died", int(second[3:])), self.causes(told))
+
     def test_its_client_went_away(self):
         folder = self.up(3)
         c = self.session(self.address(folder, "zoo3"), self.TIMEOUT)
