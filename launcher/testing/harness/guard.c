@@ -74,6 +74,14 @@ static void watch_program(struct guarded *g)
     }
 }
 
+/* The variables of the sandbox replace those that the caller sets. */
+static void prepare_program(const void *arg)
+{
+    const struct spawn *spec = arg;
+    if (spec->prepare) spec->prepare(spec->arg);
+    if (spec->sandbox) sandbox_set_variables();
+}
+
 static void run_guard(void *arg)
 {
     struct guarded *g = arg;
@@ -85,8 +93,9 @@ static void run_guard(void *arg)
 
     /* The guard is in the sandbox already. */
     struct spawn program = *g->spec;
-    if (program.sandbox) sandbox_set_variables();
     program.sandbox = 0;
+    program.prepare = prepare_program;
+    program.arg = g->spec;
     program.in = program.out = SPAWN_DEV_NULL;
     program.own_group = program.dies_with_parent = true;
 

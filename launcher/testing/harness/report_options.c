@@ -42,6 +42,11 @@ char *report_write_tests(const struct report_options *o, const char *name, const
     return report_write(o->junit, &text);
 }
 
+bool report_is_written(char *why)
+{
+    return !why || talk_fail(EXIT_FAILED, why) == EXIT_DONE;
+}
+
 /* --- the line after `again:` --- */
 
 static void note_option(void *arg, const struct given_option *o)

@@ -33,6 +33,8 @@ char *report_write(const char *path, struct bytes *text);
  * those of scenario_junit(). The result is that of report_write(). */
 char *report_write_tests(const struct report_options *o, const char *name, const char *engine, int64_t took_us,
                          const struct scenario_test *tests, size_t n);
+/* Prints and frees such a result. Returns true if it is NULL. */
+bool report_is_written(char *why);
 
 /* --- the line after `again:` --- */
 

@@ -9,6 +9,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "base/text/quote.h"
 #include "base/text/typed.h"
 #include "base/xalloc.h"
 #include "client/shell/terminal.h"
@@ -22,6 +23,7 @@
 #include "os/process/platform.h"
 
 enum {
+    WORDS_MOST = 24,
     CHUNK_BYTES = 16 << 10,
     POLL_MS = 200,
     HELPER_POLL_MS = 10,
@@ -61,8 +63,14 @@ bool worker_begin(struct worker *w, const struct worker_spec *spec, char **why)
     fcntl(ends[0], F_SETFD, FD_CLOEXEC);
     fcntl(ends[1], F_SETFD, FD_CLOEXEC);
 
-    char *program = spec->argv ? platform_own_path() : NULL;
-    pid_t pid = spawn(&(struct spawn){.argv = spec->argv,
+    const char *rest = spec->line;
+    char *program = rest ? platform_own_path() : NULL;
+    char *argv[WORDS_MOST + 1] = {"pseudo-cluster", "-C", (char *)spec->dir};
+    const size_t first = spec->dir ? 3 : 1;
+    size_t n = first;
+    for (; rest && (argv[n] = take_word(&rest)); n++) assert(n < WORDS_MOST);
+
+    pid_t pid = spawn(&(struct spawn){.argv = argv,
                                       .program = program,
                                       .in = ends[1],
                                       .out = ends[1],
@@ -75,6 +83,7 @@ bool worker_begin(struct worker *w, const struct worker_spec *spec, char **why)
                                       .prepare = spec->run ? run_and_exit : NULL,
                                       .arg = spec},
                       why);
+    while (n > first) free(argv[--n]);
     free(program);
     close(ends[1]);
     if (pid < 0) close(ends[0]);
@@ -90,6 +99,11 @@ bool worker_send(const struct worker *w, const void *data, size_t len)
 void worker_dismiss(const struct worker *w)
 {
     if (w->pid) shutdown(w->fd, SHUT_WR);
+}
+
+void worker_stop(const struct worker *w)
+{
+    if (w->pid) kill(w->pid, SIGTERM);
 }
 
 bool worker_read(struct worker *w, int within_ms)
@@ -169,7 +183,7 @@ static void count_interrupt(int number)
     if (number != SIGPIPE || !*interrupts) *interrupts = *interrupts + 1;
 }
 
-const volatile sig_atomic_t *interrupts_catch(void)
+volatile sig_atomic_t *interrupts_catch(void)
 {
     void *shared = mmap(NULL, sizeof *interrupts, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANON, -1, 0);
     if (shared == MAP_FAILED) abort(); /* like each other allocation */
@@ -191,7 +205,7 @@ void interrupts_release(void)
 
 /* --- a pool --- */
 
-bool pool_add(struct pool *p, const struct worker_spec *spec, char **why)
+bool pool_add(struct worker_pool *p, const struct worker_spec *spec, char **why)
 {
     assert(p->n < WORKERS_MOST);
     if (!p->helpers) p->helpers = json_array();
@@ -203,7 +217,7 @@ bool pool_add(struct pool *p, const struct worker_spec *spec, char **why)
     return true;
 }
 
-static void take_line(struct pool *p, size_t index, const char *text)
+static void take_line(struct worker_pool *p, size_t index, const char *text)
 {
     json_t *line = json_loads(text, 0, NULL);
     if (FIELD_HAS(line, helper_line, helper)) {
@@ -219,7 +233,7 @@ static void take_line(struct pool *p, size_t index, const char *text)
 }
 
 /* Drops the helpers that have exited, before other processes get their pids. Returns true if one remains. */
-static bool has_helpers(struct pool *p)
+static bool has_helpers(struct worker_pool *p)
 {
     for (size_t i = json_array_size(p->helpers); i-- > 0;)
         if (!platform_process_exists((pid_t)json_integer_value(json_array_get(p->helpers, i)), NULL))
@@ -227,7 +241,7 @@ static bool has_helpers(struct pool *p)
     return json_array_size(p->helpers) > 0;
 }
 
-bool pool_serve(struct pool *p)
+bool pool_serve(struct worker_pool *p)
 {
     if (p->n_running == 0) return false;
 
@@ -247,13 +261,13 @@ bool pool_serve(struct pool *p)
     return true;
 }
 
-void pool_kill(const struct pool *p)
+void pool_kill(const struct worker_pool *p)
 {
     for (size_t i = 0; i < p->n; i++)
         if (p->all[i].pid) kill(p->all[i].pid, SIGKILL);
 }
 
-void pool_end(struct pool *p)
+void pool_end(struct worker_pool *p)
 {
     int64_t until_us = clock_us() + HELPER_ENDS_WITHIN_US;
     while (has_helpers(p) && *interrupts < 2 && clock_us() < until_us) poll(NULL, 0, HELPER_POLL_MS);

@@ -18,9 +18,10 @@ enum { WORKERS_MOST = 64, WORKER_SHARED_FD = 3, WORKER_NO_LIMIT = -1 };
 
 /* --- one worker --- */
 
-/* Either `argv` or `run` is required. All pointers are borrowed. */
+/* Either `line` or `run` is required. All pointers are borrowed. */
 struct worker_spec {
-    char *const *argv;      /* a command line of pseudo-cluster */
+    const char *line;       /* the arguments of pseudo-cluster, as put_word() quotes them */
+    const char *dir;        /* with `line`: the folder of the cluster, or NULL */
     void (*run)(void *arg); /* the worker exits with 0 when this function returns */
     void *arg;
     bool reports_errors; /* its standard error also leads to the socket */
@@ -43,6 +44,8 @@ bool worker_begin(struct worker *w, const struct worker_spec *spec, char **why);
 bool worker_send(const struct worker *w, const void *data, size_t len);
 /* Ends its input, and returns at once. */
 void worker_dismiss(const struct worker *w);
+/* Sends SIGTERM if a worker runs, and returns at once. */
+void worker_stop(const struct worker *w);
 
 /* Appends further output to `unread`. Returns false at the end of the output, or if none arrives within the time. */
 bool worker_read(struct worker *w, int within_ms);
@@ -66,14 +69,14 @@ bool worker_receive(void *data, size_t len);
 
 /* Counts SIGINT, SIGTERM, SIGHUP and a closed output from now on. An ignored signal stays ignored. Returns the counter,
  * which later workers can read. */
-const volatile sig_atomic_t *interrupts_catch(void);
+volatile sig_atomic_t *interrupts_catch(void);
 /* Restores these signals. If the output has been closed, the process ends by SIGPIPE. */
 void interrupts_release(void);
 
 /* --- a pool, between interrupts_catch() and interrupts_release() --- */
 
 /* The caller sets the first three fields, and the rest is zero. `index` is the place of a worker in `all`. */
-struct pool {
+struct worker_pool {
     void (*on_line)(void *arg, size_t index, json_t *line); /* borrows the line, which is an object */
     void (*on_exit)(void *arg, size_t index, int status);
     void *arg;
@@ -85,13 +88,13 @@ struct pool {
 };
 
 /* Starts one more worker. Returns false with *why on failure. */
-bool pool_add(struct pool *p, const struct worker_spec *spec, char **why);
+bool pool_add(struct worker_pool *p, const struct worker_spec *spec, char **why);
 /* Waits for a moment, and passes on the lines and exits. Prints each other line once on standard error, because all
  * workers have the same messages. The second interrupt kills the workers. Returns false if none runs any more. */
-bool pool_serve(struct pool *p);
+bool pool_serve(struct worker_pool *p);
 /* Kills the workers. pool_serve() reports their exits. */
-void pool_kill(const struct pool *p);
+void pool_kill(const struct worker_pool *p);
 /* Waits for the helpers, unless a second interrupt arrives, and frees the content. */
-void pool_end(struct pool *p);
+void pool_end(struct worker_pool *p);
 
 #endif

@@ -66,7 +66,10 @@ pid_t scenario_start(const struct script *script, const char *folder, pid_t pid_
         setenv("PSEUDO_CLUSTER_COMMAND", number, 1);
         setenv(REPORT_VARIABLE, report, 1);
         /* Standard output belongs to the command or the report. */
-        pid = spawn(&(struct spawn){.argv = argv, .out = STDERR_FILENO, .prepare = enter_capture, .arg = outputs}, why);
+        pid = spawn(
+            &(struct spawn){
+                .argv = argv, .out = STDERR_FILENO, .dies_with_parent = true, .prepare = enter_capture, .arg = outputs},
+            why);
         script_argv_free(argv);
     }
     free(report);

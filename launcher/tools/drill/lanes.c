@@ -15,7 +15,7 @@ enum { PROGRESS_AFTER_US = 1 * US_PER_S };
 struct lanes {
     struct drill_options *options;
     struct drill_output *output;
-    struct pool pool;
+    struct worker_pool pool;
     char *steps[WORKERS_MOST]; /* for which each lane waits, or NULL */
     size_t next;               /* the index of the first fault that no lane has received */
     json_t *kept;              /* the folders that --keep has kept */

@@ -2,47 +2,34 @@
  * result, for the terminal, for the web page and for the tests. */
 #include "launcher/tools/learn/lesson_run.h"
 
-#include <assert.h>
-#include <errno.h>
-#include <fcntl.h>
-#include <poll.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/bytes.h"
+#include "base/text/typed.h"
 #include "base/xalloc.h"
 #include "launcher/cluster/cluster_status.h"
 #include "launcher/protocol/fields.h"
 #include "launcher/system/exits.h"
-#include "launcher/system/platform.h"
-#include "launcher/system/spawn.h"
 #include "launcher/terminal/talk.h"
+#include "launcher/testing/harness/worker.h"
 #include "os/clock.h"
 #include "os/process/child.h"
 
-enum { WORDS_MOST = 16, REPLY_WITHIN_S = 30 };
+enum { REPLY_WITHIN_MS = 30000 };
 
 /* The beginning of a step that a client sends. */
 #define CLIENT "client "
 /* The beginning of a step that follows a write. */
 #define FOLLOW "follow "
 
-/* A running command of pseudo-cluster. */
-struct running_command {
-    pid_t pid;   /* 0: none */
-    int in, out; /* descriptors; in: -1 if it reads nothing */
-    struct bytes said;
-};
-
 struct lesson_run {
     const json_t *lesson;
     lesson_heard *heard;
     void *arg;
-    struct running_command client; /* a shell that stays connected, so that it experiences the faults */
-    struct running_command beside; /* the command that ended with & */
+    struct worker client; /* a shell that stays connected, so that it experiences the faults */
+    struct worker beside; /* the command that ended with & */
     const char *beside_line;
     json_t *writes;    /* rows of the table "writes" */
     bool for_programs; /* `follow` runs with --json */
@@ -51,92 +38,51 @@ struct lesson_run {
 
 /* --- commands --- */
 
-static void running_command_start(struct running_command *c, char **words, bool reads)
+/* Starts a command line, without its final &. */
+static struct worker start_line(const char *line)
 {
-    int in[2] = {SPAWN_DEV_NULL, -1}, out[2];
-    char *own = platform_own_path(), *why = NULL;
-    if (!spawn_pipe(out, &why) || (reads && !spawn_pipe(in, &why))) exit(talk_fail(EXIT_FAILED, why));
-    const struct spawn command = {.argv = words, .program = own, .in = in[0], .out = out[1], .err = out[1]};
-    *c = (struct running_command){.pid = spawn(&command, &why)};
-    if (c->pid < 0) exit(talk_fail(EXIT_FAILED, why));
-    free(own);
-    close(out[1]);
-    if (reads) close(in[0]);
-    c->in = in[1];
-    c->out = out[0];
+    struct worker w;
+    char *command = xasprintf("%.*s", (int)strcspn(line, "&"), line), *why = NULL;
+    if (!worker_begin(&w, &(struct worker_spec){.line = command, .reports_errors = true}, &why))
+        exit(talk_fail(EXIT_FAILED, why));
+    free(command);
+    return w;
 }
 
-/* Starts a command line. */
-static void child_start_line(struct running_command *c, const char *line)
+/* Waits for the end of a command. Returns its exit code, and its output in *said, which may be NULL. */
+static int end_line(struct worker *w, struct bytes *said)
 {
-    char *words[WORDS_MOST + 2] = {"pseudo-cluster"}, *copy = xstrdup(line), *rest = copy;
-    size_t n = 1;
-    for (char *word; (word = strsep(&rest, " ")); n++) {
-        assert(n <= WORDS_MOST);
-        words[n] = word;
+    worker_dismiss(w);
+    while (worker_read(w, WORKER_NO_LIMIT)) continue;
+    bytes_u8(&w->unread, 0);
+    if (said) {
+        *said = w->unread;
+        w->unread = (struct bytes){0};
     }
-    if (strcmp(words[n - 1], "&") == 0) words[n - 1] = NULL;
-    running_command_start(c, words, false);
-    free(copy);
+    return child_exit_code(worker_end(w, WORKER_NO_LIMIT));
 }
 
-/* Reads more output. Returns false at its end, or after the time limit. */
-static bool child_read(struct running_command *c, int64_t until_us)
-{
-    enum { PIECE = 4096 };
-    struct pollfd ready = {.fd = c->out, .events = POLLIN};
-    int64_t left_ms = (until_us - clock_us()) / 1000;
-    int n = poll(&ready, 1, left_ms > 0 ? (int)left_ms : 0);
-    if (n < 0 && errno == EINTR) return true;
-    if (n <= 0) return false;
-    ssize_t got = read(c->out, bytes_room(&c->said, PIECE), PIECE);
-    if (got > 0) bytes_grew(&c->said, (size_t)got);
-    return got > 0;
-}
-
-/* Waits for the end of the command. Returns its exit code. */
-static int child_end(struct running_command *c)
-{
-    if (c->in >= 0) close(c->in);
-    while (child_read(c, INT64_MAX / 2)) continue;
-    close(c->out);
-    int status = child_wait(c->pid);
-    bytes_u8(&c->said, 0);
-    c->pid = 0;
-    return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
-}
-
-/* Runs a command line. Returns its exit code, and its output in *said, which may be NULL. */
 static int run_line(const char *line, struct bytes *said)
 {
-    struct running_command c;
-    child_start_line(&c, line);
-    int exit = child_end(&c);
-    if (said)
-        *said = c.said;
-    else
-        bytes_free(&c.said);
-    return exit;
+    struct worker w = start_line(line);
+    return end_line(&w, said);
 }
 
 /* --- the client --- */
 
-/* Returns the next line of the client that answers a command, a new reference; NULL if there is none in time. */
-static json_t *client_answer(struct running_command *client)
+/* Sends a line to the client. Returns its answer, a new reference; NULL if there is none in time. */
+static json_t *ask_client(struct worker *client, const char *text)
 {
-    int64_t until = clock_us() + REPLY_WITHIN_S * INT64_C(1000000);
-    for (;;) {
-        struct slice said = bytes_slice(&client->said);
-        const uint8_t *from = said.p, *end = said.len > 0 ? memchr(from, '\n', (size_t)said.len) : NULL;
-        if (!end) {
-            if (!child_read(client, until)) return NULL;
-            continue;
-        }
-        json_t *line = json_loadb((const char *)from, (size_t)(end - from), 0, NULL);
-        bytes_consume(&client->said, (size_t)(end + 1 - from));
+    if (!worker_send(client, text, strlen(text))) return NULL;
+
+    const int64_t until_us = clock_us() + (REPLY_WITHIN_MS * US_PER_MS);
+    for (char *one; clock_us() < until_us && (one = worker_line(client, REPLY_WITHIN_MS));) {
+        json_t *line = json_loads(one, 0, NULL);
+        free(one);
         if (json_object_get(line, "command")) return line;
         json_decref(line); /* events and messages about the connection */
     }
+    return NULL;
 }
 
 /* Returns the address of a server, which the caller frees. */
@@ -157,10 +103,10 @@ static void lesson_client_open(struct lesson_run *r)
 {
     const char *of = field_string(r->lesson, "client");
     char *address = *of ? address_of(of) : NULL;
-    char *words[] = {"pseudo-cluster", "cli", "--json", "-timeout", "4000", address ? "-server" : NULL, address, NULL};
-    running_command_start(&r->client, words, true);
-    /* The first answer shows that it is connected. */
-    if (write(r->client.in, "ls /\n", 5) == 5) json_decref(client_answer(&r->client));
+    char *line = xasprintf("cli --json -timeout 4000%s%s", address ? " -server " : "", address ? address : "");
+    r->client = start_line(line);
+    json_decref(ask_client(&r->client, "ls /\n")); /* the first answer shows that it is connected */
+    free(line);
     free(address);
 }
 
@@ -185,16 +131,17 @@ static char *error_name(const json_t *answer)
 static void end_beside(struct lesson_run *r)
 {
     if (!r->beside.pid) return;
-    int exit = child_end(&r->beside);
-    r->heard(r->arg, r->beside_line, (const char *)r->beside.said.data, exit);
-    bytes_free(&r->beside.said);
+    struct bytes said;
+    int exit = end_line(&r->beside, &said);
+    r->heard(r->arg, r->beside_line, (const char *)said.data, exit);
+    bytes_free(&said);
 }
 
 /* Sends a `create` of the client, and adds its reply to the table. */
 static void client_create(struct lesson_run *r, const char *line)
 {
     char *text = xasprintf("%s\n", line + sizeof CLIENT - 1);
-    json_t *answer = write(r->client.in, text, strlen(text)) > 0 ? client_answer(&r->client) : NULL;
+    json_t *answer = ask_client(&r->client, text);
     int status = answer ? (int)field_number(answer, "status", EXIT_FAILED) : EXIT_TIMEOUT;
     char *reply = !answer ? xstrdup("none") : status == EXIT_DONE ? xstrdup("success") : error_name(answer);
     end_beside(r);
@@ -239,8 +186,8 @@ static bool step(struct lesson_run *r, const char *line)
     if (r->for_programs && strncmp(line, FOLLOW, sizeof FOLLOW - 1) == 0) return follow_write(r, line);
     if (line[strlen(line) - 1] == '&') {
         r->beside_line = line;
-        child_start_line(&r->beside, line);
-        while (child_read(&r->beside, INT64_MAX / 2) && !memchr(r->beside.said.data, '\n', r->beside.said.len))
+        r->beside = start_line(line);
+        while (worker_read(&r->beside, WORKER_NO_LIMIT) && !memchr(r->beside.unread.data, '\n', r->beside.unread.len))
             continue;
 
         /* The first line can appear before the servers apply the fault. They answer `status` only afterwards. */
@@ -262,8 +209,7 @@ static bool run_steps(struct lesson_run *r, const char *part)
     json_array_foreach(steps, i, line) clients |= strncmp(json_string_value(line), CLIENT, sizeof CLIENT - 1) == 0;
     if (clients) lesson_client_open(r);
     json_array_foreach(steps, i, line) done = step(r, json_string_value(line)) && done;
-    if (clients) child_end(&r->client);
-    bytes_free(&r->client.said);
+    worker_end(&r->client, WORKER_NO_LIMIT);
     return done;
 }
 

@@ -22,6 +22,7 @@
 #include "launcher/system/output_file.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/talk.h"
+#include "launcher/testing/harness/worker.h"
 #include "launcher/tools/torture/recovery/recovery_run.h"
 #include "launcher/tools/torture/torture_faults.h"
 #include "launcher/tools/torture/torture_probe.h"
@@ -39,7 +40,8 @@ struct torture_options {
     struct fault_choice faults;
     /* --recovery, and the options that need it */
     bool recovery;
-    const char *only, *engine, *junit, *html;
+    const char *only, *engine;
+    struct report_options reports;
     long jobs;
     struct topology settings;
 };
@@ -48,6 +50,7 @@ struct torture_options {
 enum { SECONDS_MS = 30000, PAIRS_MS = 300000, ROUND_MS = 120000, CLIENTS = 6, RATE = 800 };
 
 static struct torture_options given = {.n = 3, .seed = -1};
+static struct again again = {.omitted = " only faults seconds seed keep jobs junit report html "};
 
 static const struct option_row option_rows[] = {
     {.name = "seconds",
@@ -101,11 +104,11 @@ static const struct option_row option_rows[] = {
              "apache@3.10.0; see `up` (default: zkserver)"),
     TOPOLOGY_ROW(topology_take, &given.settings, 'S', PARAM_TEXT, "set", "KEY=VALUE",
                  "add this line to the zoo.cfg of every server; can be repeated", .repeats = true),
-    OPT_NUMBER("jobs", "N", &given.jobs, 1, 64,
+    OPT_NUMBER("jobs", "N", &given.jobs, 1, WORKERS_MOST,
                "number of ensembles that run in parallel (default: depends on the number of processors)"),
-    OPT_FILE("junit", "FILE", &given.junit, "write a JUnit XML file with a test for each trial"),
-    OPT_FILE("report", "FILE", &given.html, "write a web page with the table of results and a replay of each trial"),
-    OPT_FILE("html", "FILE", &given.html, NULL), /* another name of --report */
+    OPT_REPORT("junit", &given.reports.junit, "write a JUnit XML file with a test for each trial"),
+    OPT_REPORT("report", &given.reports.html, "write a web page with the table of results and a replay of each trial"),
+    OPT_FILE("html", "FILE", &given.reports.html, NULL), /* another name of --report */
     {0}};
 
 enum {
@@ -127,9 +130,8 @@ struct torture {
     struct round round; /* the last round */
     struct tally tally;
     uint64_t last_seed;
+    volatile sig_atomic_t *interrupts;
 };
-
-static volatile sig_atomic_t interrupts;
 
 /* --- options --- */
 
@@ -140,8 +142,8 @@ static char *check_recovery_options(const struct globals *g)
                         : given.engine              ? "--engine"
                         : given.settings.settings.n ? "--set"
                         : given.jobs                ? "--jobs"
-                        : given.junit               ? "--junit"
-                        : given.html                ? "--report"
+                        : given.reports.junit       ? "--junit"
+                        : given.reports.html        ? "--report"
                                                     : NULL;
     if (!given.recovery) return needs ? xasprintf("%s needs --recovery", needs) : NULL;
     if (given.here || given.judge || g->dir || g->name)
@@ -163,7 +165,7 @@ static char *check_recovery_options(const struct globals *g)
 static bool read_options(const struct command *self, struct globals *g, int argc, char **argv, int *exit)
 {
     struct timespec now;
-    if (!command_parse(self, g, argc, argv, exit)) return false;
+    if (!again_parse(&again, self, g, argc, argv, exit)) return false;
     char *why = check_recovery_options(g);
     if (!why && !given.here && (g->dir || g->name))
         why = xstrdup("-C and --name need --here. Without --here, `torture` creates a temporary cluster");
@@ -292,7 +294,7 @@ static void run_rounds(struct torture *t)
                              .old_leaders = t->old_leaders,
                              .apache_servers = t->apache_servers,
                              .before = t->g->json ? NULL : &t->tally,
-                             .interrupts = &interrupts};
+                             .interrupts = t->interrupts};
     if (!t->g->json)
         screen_print(stderr, "pseudo-cluster: %zu servers under load for %ld s, seed %" PRIu64 ": %s\n", t->n,
                      o->seconds, (uint64_t)o->seed, t->connect);
@@ -323,20 +325,6 @@ static char *keep_history(const struct torture *t)
     bytes_free(&b);
     free(path);
     return xstrdup(t->ensemble.cluster.dir);
-}
-
-static void on_signal(int signal)
-{
-    (void)signal;
-    interrupts = interrupts + 1;
-}
-
-static void catch_signals(void)
-{
-    struct sigaction action = {.sa_handler = on_signal};
-    sigaction(SIGINT, &action, NULL);
-    sigaction(SIGTERM, &action, NULL);
-    sigaction(SIGHUP, &action, NULL);
 }
 
 /* --- the command --- */
@@ -402,21 +390,15 @@ static const char *recovery_memory_folder(bool has_jvm)
 static int run_recovery(const struct command *self, const struct globals *g)
 {
     char *why = NULL, *release = NULL;
-    const char *reports[] = {given.junit, given.html};
-    for (size_t i = 0; i < sizeof reports / sizeof *reports; i++)
-        if (reports[i] && output_file_check(reports[i], OUTPUT_FOLDERS_CREATE, &why) != 0)
-            return talk_fail(EXIT_USAGE, why);
+    if (report_options_check(&given.reports)) return EXIT_USAGE;
 
-    struct recovery_options o = {.rig = {.g = g,
-                                         .engine = given.engine,
-                                         .voters = (int)given.n,
-                                         .settings = &given.settings,
-                                         .interrupts = &interrupts},
-                                 .seed = (uint64_t)given.seed,
-                                 .jobs = given.jobs,
-                                 .keep = given.keep,
-                                 .junit = given.junit,
-                                 .html = given.html};
+    struct recovery_options o = {
+        .rig = {.g = g, .engine = given.engine, .voters = (int)given.n, .settings = &given.settings},
+        .seed = (uint64_t)given.seed,
+        .jobs = given.jobs,
+        .keep = given.keep,
+        .reports = given.reports,
+        .again = &again};
     int apaches = 0, exit = EXIT_DONE;
     bool ok = !given.engine || engine_parse(given.engine, &apaches, &release, &why);
     o.rig.has_jvm = apaches != 0;
@@ -429,7 +411,6 @@ static int run_recovery(const struct command *self, const struct globals *g)
     if (exit == EXIT_DONE) {
         o.limit_us = (given.seconds_ms ? given.seconds_ms : o.cells.all[0].second.step ? PAIRS_MS : 0) * US_PER_MS;
         command_doubt_settings(self, &given.settings, given.engine);
-        catch_signals();
         exit = recovery_run(&o);
     }
     free(o.cells.all);
@@ -443,12 +424,14 @@ static int run_torture(const struct command *self, struct globals *g, int argc, 
 {
     int exit = EXIT_DONE;
     if (!read_options(self, g, argc, argv, &exit)) return exit;
-    if (given.recovery) return run_recovery(self, g);
     if (given.judge) return judge_file(g, given.judge);
+
+    signal(SIGINT, SIG_DFL); /* a script can interrupt a run in its background, where shells ignore that signal */
+    if (given.recovery) return run_recovery(self, g);
     struct torture t = {.o = &given, .g = g};
     exit = open_ensemble(&t, g);
     if (exit) return exit;
-    catch_signals();
+    t.interrupts = interrupts_catch();
     run_rounds(&t);
     bool bad = !t.round.judged || t.tally.violations > 0, keep = bad || given.keep;
     char *kept = keep ? keep_history(&t) : NULL;
@@ -468,6 +451,7 @@ static int run_torture(const struct command *self, struct globals *g, int argc, 
     free(t.connect);
     round_free(&t.round);
     tally_free(&t.tally);
+    interrupts_release();
     return bad ? EXIT_FAILED : EXIT_DONE;
 }
 

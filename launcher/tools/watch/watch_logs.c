@@ -25,12 +25,12 @@ static uint64_t stamp_of(const struct watch_model *m)
 
 static void take_output(struct watch_log_reader *r, struct watch_model *m)
 {
-    for (char *line; (line = watch_child_line(&r->child)); free(line)) bytes_printf(&r->output, "%s\n", line);
-    if (r->child.pid) return;
+    while (worker_read(&r->child, 0)) continue;
+    if (!r->child.has_closed) return;
 
     free(m->logs);
-    m->logs = bytes_text(&r->output);
-    r->output = (struct bytes){0};
+    m->logs = xasprintf("%.*s", SLICE_ARG(bytes_slice(&r->child.unread)));
+    worker_end(&r->child, 0);
     r->next_us = m->now_us + PAUSE_US + (PAUSE_FACTOR * (m->now_us - r->begun_us));
 }
 
@@ -48,7 +48,7 @@ void watch_logs_poll(struct watch_log_reader *r, struct watch_model *m, const ch
     r->stamp = stamp;
     r->begun_us = m->now_us;
     char *why = NULL, *line = xasprintf("log --server all -n %d", WATCH_LOG_ROWS);
-    if (!watch_child_begin(&r->child, dir, line, &why)) {
+    if (!worker_begin(&r->child, &(struct worker_spec){.line = line, .dir = dir, .reports_errors = true}, &why)) {
         free(m->logs);
         m->logs = why;
     }
@@ -57,6 +57,5 @@ void watch_logs_poll(struct watch_log_reader *r, struct watch_model *m, const ch
 
 void watch_logs_end(struct watch_log_reader *r)
 {
-    watch_child_end(&r->child);
-    bytes_free(&r->output);
+    worker_end(&r->child, 0);
 }

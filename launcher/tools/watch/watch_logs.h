@@ -3,13 +3,12 @@
 #ifndef LAUNCHER_WATCH_LOGS_H
 #define LAUNCHER_WATCH_LOGS_H
 
+#include "launcher/testing/harness/worker.h"
 #include "launcher/tools/watch/watch.h"
-#include "launcher/tools/watch/watch_child.h"
 
 /* It is zero before the first reading. */
 struct watch_log_reader {
-    struct watch_child child;
-    struct bytes output;
+    struct worker child;
     uint64_t stamp; /* of the state of the servers when the last reading began */
     int64_t begun_us, next_us;
 };

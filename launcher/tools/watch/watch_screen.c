@@ -41,7 +41,7 @@ int watch_screen(struct cluster_handle *ensemble, char **why)
 #include "launcher/protocol/fields.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/verb.h"
-#include "launcher/tools/watch/watch_child.h"
+#include "launcher/testing/harness/worker.h"
 #include "launcher/tools/watch/watch_keys.h"
 #include "launcher/tools/watch/watch_logs.h"
 #include "launcher/tools/watch/watch_services.h"
@@ -70,7 +70,7 @@ struct screen {
     struct cluster_handle *ensemble;
     struct watch_model model;
     struct running_verb running_verbs[VERBS_AT_ONCE];
-    struct watch_child children[CHILDREN];
+    struct worker children[CHILDREN];
     struct watch_log_reader logs;
     struct watch_services services;
     SCREEN *terminal;
@@ -148,7 +148,11 @@ static void finish(struct screen *s)
 {
     endwin();
     delscreen(s->terminal);
-    for (size_t i = 0; i < CHILDREN; i++) watch_child_end(&s->children[i]);
+    for (size_t i = 0; i < CHILDREN; i++) {
+        enum { EXIT_WITHIN_MS = 3000 }; /* `traffic` closes its sessions, and deletes its znodes */
+        worker_stop(&s->children[i]);
+        worker_end(&s->children[i], EXIT_WITHIN_MS);
+    }
     for (size_t i = 0; i < VERBS_AT_ONCE; i++)
         if (s->running_verbs[i].open) cluster_handle_close(&s->running_verbs[i].ensemble);
     watch_logs_end(&s->logs);
@@ -208,8 +212,8 @@ static void wait_a_while(struct screen *s)
     for (size_t i = 0; i < VERBS_AT_ONCE; i++)
         if (s->running_verbs[i].open) fds[n++] = (struct pollfd){s->running_verbs[i].ensemble.control.fd, POLLIN, 0};
     for (size_t i = 0; i < CHILDREN; i++)
-        if (s->children[i].pid) fds[n++] = (struct pollfd){s->children[i].output, POLLIN, 0};
-    if (s->logs.child.pid) fds[n++] = (struct pollfd){s->logs.child.output, POLLIN, 0};
+        if (s->children[i].pid) fds[n++] = (struct pollfd){s->children[i].fd, POLLIN, 0};
+    if (s->logs.child.pid) fds[n++] = (struct pollfd){s->logs.child.fd, POLLIN, 0};
     poll(fds, n, s->model.stopped_us ? DRAW_STOPPED_MS : DRAW_IDLE_MS);
     char signals[16];
     if (read(wake_pipe[0], signals, sizeof signals) > 0) s->over = true;
@@ -262,8 +266,10 @@ static void take_answers(struct screen *s)
 static void take_output(struct screen *s)
 {
     s->model.now_us = clock_us();
-    for (size_t i = 0; i < CHILDREN; i++)
-        for (char *line; (line = watch_child_line(&s->children[i])); free(line)) watch_model_note(&s->model, line);
+    for (struct worker *child = s->children; child < s->children + CHILDREN; child++) {
+        for (char *line; (line = worker_line(child, 0)); free(line)) watch_model_note(&s->model, line);
+        if (child->has_closed) worker_end(child, 0);
+    }
     watch_logs_poll(&s->logs, &s->model, s->ensemble->cluster.dir, s->layout.has_logs);
 }
 
@@ -278,21 +284,22 @@ static void take_client_key(struct screen *s, int key)
     }
 
     bool is_write = key == 'w';
-    struct watch_child *child = &s->children[is_write ? CHILD_WRITE : CHILD_TRAFFIC];
+    struct worker *child = &s->children[is_write ? CHILD_WRITE : CHILD_TRAFFIC];
     if (child->pid && is_write) {
         watch_model_note(&s->model, "key w: the previous write still waits for its reply");
         return;
     }
     if (child->pid) {
         watch_model_note(&s->model, "key t: stop the traffic");
-        watch_child_stop(child);
+        worker_stop(child);
         return;
     }
 
     const char *line = is_write ? WRITE_COMMAND : TRAFFIC_COMMAND;
     char *why = NULL, *text = xasprintf("key %c: %s", key, line);
     watch_model_note(&s->model, text);
-    if (!watch_child_begin(child, s->ensemble->cluster.dir, line, &why)) watch_model_note(&s->model, why);
+    const struct worker_spec command = {.line = line, .dir = s->ensemble->cluster.dir, .reports_errors = true};
+    if (!worker_begin(child, &command, &why)) watch_model_note(&s->model, why);
     free(text);
     free(why);
 }

@@ -1,7 +1,6 @@
 /* A process of one run of `explore`: the command or the service, with everything that it starts.
  *
- * Each start has a guard, a process between `explore` and the program. It adopts the descendants that leave their
- * process group or lose their parent, and kills them at the end of the run, or when `explore` exits in any way. */
+ * Each start has a guard, which kills the descendants at the end of the run, or when `explore` exits in any way. */
 #ifndef LAUNCHER_RUN_PROCESS_H
 #define LAUNCHER_RUN_PROCESS_H
 
@@ -9,7 +8,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#include "base/bytes.h"
+#include "launcher/testing/harness/guard.h"
 
 /* Zero-initialised: it has never run. */
 struct run_process {
@@ -22,10 +21,7 @@ struct run_process {
     pid_t sandbox; /* the holder of the sandbox in which it runs, or 0 */
     /* Private. */
     int fd; /* reads that file; 0: not open */
-    struct run_guard {
-        pid_t pid;
-        int fd; /* a socket to the guard */
-    } * guards; /* one for each start */
+    struct worker *guards; /* one for each start */
     size_t n_guards;
 };
 

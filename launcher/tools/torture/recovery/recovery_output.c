@@ -8,16 +8,13 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/text/quote.h"
 #include "base/xalloc.h"
 #include "launcher/page/report.h"
 #include "launcher/protocol/fields.h"
-#include "launcher/system/output_file.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/terminal/wrap.h"
-#include "launcher/testing/scenario/scenario.h"
 #include "os/clock.h"
 
 /* The fields of a trial in the output of --json. */
@@ -118,23 +115,6 @@ static enum trial_result result_of(const json_t *cell)
     return r;
 }
 
-/* Returns the command line that tries one cell again, which the caller frees. */
-static char *again_text(const struct rig_options *o, const char *cell)
-{
-    struct bytes b = {0};
-    bytes_printf(&b, "pseudo-cluster torture --recovery");
-    if (o->engine) bytes_printf(&b, " --engine %s", o->engine);
-    if (o->voters != 3) bytes_printf(&b, " -n %d", o->voters);
-    for (size_t i = 0; i < o->settings->settings.n; i++) {
-        char *line = setting_line(&o->settings->settings.items[i]);
-        bytes_printf(&b, " --set ");
-        put_word(&b, line);
-        free(line);
-    }
-    bytes_printf(&b, " --only '%s'", cell);
-    return bytes_text(&b);
-}
-
 /* --- while the cells are tried --- */
 
 static bool has_pairs(const struct recovery_output *out)
@@ -212,9 +192,10 @@ void output_add(struct recovery_output *out, size_t index, json_t *cell)
         json_decref(cell);
         return;
     }
-    char *again = again_text(&out->o->rig, FIELD(cell, trial_object, cell));
+    char *only = xasprintf(" --only '%s'", FIELD(cell, trial_object, cell)), *again = again_line(out->o->again, only);
     FIELD_SET(cell, trial_object, again, again);
     free(again);
+    free(only);
     out->cells[index] = cell;
     out->counts[result]++;
     out->n_done++;
@@ -421,19 +402,9 @@ static void print_summary_json(const struct recovery_output *out)
 
 /* --- files --- */
 
-/* Frees the text. Returns false after it has printed a message. */
-static bool write_file(const char *path, struct bytes *text)
+/* Returns as report_write() does. */
+static char *write_junit(const struct recovery_output *out)
 {
-    char *why = NULL;
-    bool ok = output_file_write(path, OUTPUT_FOLDERS_CREATE, text, &why) == 0;
-    if (!ok) talk_fail(EXIT_FAILED, why);
-    bytes_free(text);
-    return ok;
-}
-
-static bool write_junit(const struct recovery_output *out)
-{
-    struct bytes b = {0};
     struct scenario_test *tests = xcalloc(out->n_done + 1, sizeof *tests);
     size_t n = 0;
     for (size_t i = 0; i < out->o->cells.n; i++) {
@@ -448,10 +419,10 @@ static bool write_junit(const struct recovery_output *out)
                              FIELD(cell, trial_object, again)),
             .took_us = FIELD(cell, trial_object, took_us)};
     }
-    scenario_junit(&b, "torture --recovery", NULL, clock_us() - out->began_us, tests, n);
+    char *why = report_write_tests(&out->o->reports, "torture --recovery", NULL, clock_us() - out->began_us, tests, n);
     while (n > 0) free((char *)tests[--n].why);
     free(tests);
-    return write_file(out->o->junit, &b);
+    return why;
 }
 
 /* Returns the verdict of the page: the first failure, or that there is none. A new reference. */
@@ -476,7 +447,7 @@ struct page_recovery {
     json_t *steps, *kinds, *cells;
 };
 
-static bool write_page(const struct recovery_output *out, bool is_good)
+static char *write_page(const struct recovery_output *out, bool is_good)
 {
     struct bytes b = {0}, counts = {0};
     json_t *cells = json_array(), *steps = json_object(), *kinds = json_array();
@@ -494,7 +465,7 @@ static bool write_page(const struct recovery_output *out, bool is_good)
     json_decref(verdict);
     bytes_free(&counts);
     free(title);
-    return write_file(out->o->html, &b);
+    return report_write(out->o->reports.html, &b);
 }
 
 /* --- the end --- */
@@ -517,8 +488,8 @@ int output_end(struct recovery_output *out, bool is_broken)
         print_summary_json(out);
     else if (out->n_done > 0 || !is_broken)
         print_summary(out);
-    bool is_written = !o->junit || write_junit(out);
-    is_written &= !o->html || write_page(out, exit == EXIT_DONE);
+    bool is_written = report_is_written(write_junit(out));
+    if (o->reports.html) is_written &= report_is_written(write_page(out, exit == EXIT_DONE));
     for (size_t i = 0; i < o->cells.n; i++) json_decref(out->cells[i]);
     json_decref(out->findings);
     free(out->cells);

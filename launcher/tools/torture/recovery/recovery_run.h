@@ -11,6 +11,7 @@
 #ifndef LAUNCHER_RECOVERY_RUN_H
 #define LAUNCHER_RECOVERY_RUN_H
 
+#include "launcher/testing/harness/report_options.h"
 #include "launcher/tools/torture/recovery/recovery_cell.h"
 #include "launcher/tools/torture/recovery/recovery_rig.h"
 
@@ -22,10 +23,11 @@ struct recovery_options {
     int64_t limit_us;         /* no trial begins after this time; 0: no limit */
     long jobs;                /* number of workers; 0: as many as suit the machine */
     bool keep;                /* keep the folders of failed trials */
-    const char *junit, *html; /* files for the reports, or NULL */
+    struct report_options reports;
+    const struct again *again;
 };
 
-/* Returns the exit code. */
-int recovery_run(const struct recovery_options *o);
+/* Catches the interrupts, sets o->rig.interrupts, and runs the trials. Returns the exit code. */
+int recovery_run(struct recovery_options *o);
 
 #endif
