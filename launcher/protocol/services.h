@@ -150,7 +150,6 @@ struct keeper_line {
     bool is_idle; /* in an answer: the service has no process, and will get none */
 
     int64_t until_us; /* in ORDER_CHECK: the time at which the check is killed */
-    bool has_checks;  /* in ORDER_START: the supervisor supports --check */
     bool was_forced;  /* in the report of an exit: SIGKILL has followed SIGTERM */
 };
 

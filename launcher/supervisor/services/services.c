@@ -186,7 +186,7 @@ static void send_order(struct service *service, enum keeper_order order, json_t 
 void service_order(struct service *service, enum keeper_order order, int64_t op)
 {
     if (!service->keeper || service->is_ending) return;
-    send_order(service, order, order == ORDER_START ? OBJECT(keeper_line, (has_checks, true)) : json_object());
+    send_order(service, order, json_object());
     if (order == ORDER_SYNC || order == ORDER_RESET_RESTARTS) return;
 
     cancel_reversion(service);

@@ -480,10 +480,6 @@ static void register_service(struct keeper *k)
             refuse((int)FIELD(line, result_line, exit), FIELD(line, result_line, error));
     }
 
-    if (spec->check && !FIELD(line, keeper_line, has_checks))
-        refuse(EXIT_REFUSED,
-               "the cluster runs an older supervisor, which lacks --check; restart it with `down` and `up`");
-
     service_log_clear(&k->log);
     take_order(k, line);
     json_decref(line);
@@ -497,6 +493,7 @@ __attribute__((noreturn)) static void keep(struct cluster_handle *ensemble, cons
                        .checker.control.fd = -1,
                        .began_us = clock_us()};
     detach(&k, result);
+    unsetenv(WARNINGS_VARIABLE); /* the service and its check write to a log for people */
     enter_surroundings(spec);
     prepare(&k);
 

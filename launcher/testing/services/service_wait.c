@@ -46,7 +46,19 @@ static json_t *request_services(struct cluster_handle *ensemble, const char *cmd
 
 json_t *services_list(struct cluster_handle *ensemble, const json_t *ids)
 {
-    return request_services(ensemble, "services", ids);
+    enum { DISPLAY_WITHIN_MS = 1000 };
+    if (ids || !ensemble->cluster.only_displays) return request_services(ensemble, "services", ids);
+    if (ensemble->services) return json_incref(ensemble->services);
+
+    /* Without the answer of a keeper, the listing has what the supervisor has recorded. */
+    json_t *request = OBJECT(any_request, (cmd, "services"), (timeout_ms, DISPLAY_WITHIN_MS));
+    ensemble->services = cluster_handle_request(ensemble, request, NULL);
+    if (FIELD(ensemble->services, result_line, exit) == EXIT_TIMEOUT) {
+        json_decref(ensemble->services);
+        request = OBJECT(any_request, (cmd, "services"), (no_wait, true));
+        ensemble->services = cluster_handle_request(ensemble, request, NULL);
+    }
+    return json_incref(ensemble->services);
 }
 
 /* Returns the last end of a --for up to a time, or 0 if there is none. */

@@ -29,7 +29,7 @@ struct service_results {
     const char *note; /* a literal if the verdict covers only statuses and signals, or NULL */
 };
 
-/* Returns a result for each service, or none if the cluster has stopped or is of an older release. It runs the checks
+/* Returns a result for each service, or none if the cluster has stopped. It runs the checks
  * of all services at the same time (service_check.h). The caller calls service_results_free(). */
 struct service_results services_wait(struct cluster_handle *ensemble, const struct services_wait *wait);
 void service_results_free(struct service_results *results);
