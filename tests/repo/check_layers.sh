@@ -27,6 +27,7 @@ main() {
     expect_quiet "only lib/os lists folders, reads whole files and waits for processes" check_raw_calls $archives $(objects_of server/runtime server/cli)
     expect_quiet "one function writes the files that users name, and one deletes data" check_user_files "$src"
     expect_quiet "only launcher/disks reads the files of a server" check_disk_readers "$src"
+    expect_quiet "one function prints the warnings that fixtures read" check_warnings "$src"
     pure_objects "$src" >"$tmp/objects" 2>"$tmp/not-built" || :
     expect_quiet "every file of the pure layers is built" cat "$tmp/not-built"
     expect_quiet "the pure layers call nothing that has effects" check_calls "$tmp/objects"
@@ -186,6 +187,10 @@ check_disk_readers() {
         grep -rnE --include='*.[ch]' "include *[\"<]($headers)\.h|[^_a-z](store_check|store_open|apache_log_open)\([^)]" launcher |
             grep -vE '^launcher/disks/[a-z_]*\.c:'
     ) || :
+}
+
+check_warnings() {
+    (cd "$1" && grep -rn --include='*.c' '"pseudo-cluster[^"]*: warning: ' launcher | grep -v '^launcher/terminal/talk\.c:') || :
 }
 
 # Prints each statement that bypasses the core of the supervisor, except in the file that executes its outputs.

@@ -20,6 +20,7 @@
 #include "launcher/system/sandbox.h"
 #include "launcher/system/signal_name.h"
 #include "launcher/system/spawn.h"
+#include "launcher/terminal/talk.h"
 #include "launcher/testing/services/checker.h"
 #include "launcher/testing/services/service_evidence.h"
 #include "launcher/testing/services/service_log.h"

@@ -8,11 +8,11 @@
 
 #include "base/text/utf8.h"
 #include "base/xalloc.h"
-#include "client/shell/terminal.h"
 #include "launcher/cluster/members/client_processes.h"
 #include "launcher/protocol/services.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/progress.h"
+#include "launcher/terminal/talk.h"
 #include "launcher/testing/services/service_check.h"
 #include "launcher/testing/services/service_evidence.h"
 #include "launcher/testing/services/service_text.h"
@@ -295,9 +295,7 @@ static void report_end(struct readiness *r, json_t *end)
 
     if (has_finished && r->check.state != HEALTH_FAILED) {
         if (!r->first_session_us && !r->has_other_servers && !r->condition.parsed && r->needs_session)
-            terminal_line(stderr,
-                          "pseudo-cluster: warning: %s, and has had no session. If that is intended, use --lazy",
-                          bytes_text(&b));
+            talk_warning(NULL, "%s, and has had no session. If that is intended, use --lazy", bytes_text(&b));
         add_note(end, &b);
     } else {
         /* The shell's codes for a missing program also cover a missing interpreter. */
