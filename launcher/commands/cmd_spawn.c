@@ -16,7 +16,7 @@
 #include "os/clock.h"
 #include "os/process/loan.h"
 
-static struct service_options given = {.timeout_ms = READY_WITHIN_MS};
+static struct service_options given;
 static const struct option_row option_rows[] = {SERVICE_OPTION_ROWS(given), {0}};
 
 /* Returns true if the ensemble is that of a run of `explore`, and reports the service to it. */
@@ -57,7 +57,8 @@ static int spawn_service(const struct command *self, struct globals *g)
 
     json_t *end = OBJECT(result_line, (end, self->name), (exit, exit), (error, why));
     if (!exit) {
-        wait.until_us = clock_us() + (given.timeout_ms * US_PER_MS);
+        wait.has_default_limit = !given.timeout_ms;
+        wait.until_us = clock_us() + ((given.timeout_ms ? given.timeout_ms : READY_WITHIN_MS) * US_PER_MS);
         command_interruptible(self, g, ensemble.cluster.call);
         service_await_ready(&ensemble, &wait, end);
         interrupt_release();
@@ -114,7 +115,8 @@ const struct command cmd_spawn = {
         "The command gets the variables of `env` and its own process group. `spawn` returns when the service has a "
         "session whose ephemeral znodes and watches have not changed for 300 ms, and at most 2 s after its first "
         "session. With Apache ZooKeeper, a session without any of them needs 2 s. It returns at once if the "
-        "service exits, or if a fault prevents sessions. The znode of a killed process can satisfy --ready.\n"
+        "service exits, or if a fault prevents sessions. --ready treats the znode of an earlier process as "
+        "`wait znode` does.\n"
         "\n"
         "--check has the folder and the variables of the service. `spawn`, `start`, `restart` and the verdict repeat "
         "it until it succeeds, and kill it at their limit. The verdict omits it for a service that is killed, "
@@ -130,7 +132,7 @@ const struct command cmd_spawn = {
         "The service is its whole group, so a start script can exit with 0 and leave it running. `stop` signals "
         "the whole group, and sends SIGKILL after 5 s. After a failed exit, its other processes are ended. "
         "--restart waits 0.5 s, 1 s and 2 s. An exit does not count while the session of a killed process is "
-        "alive. NAME has up to 64 letters, "
+        "alive, unless a fault had cut a session of that start, or there is no leader. NAME has up to 64 letters, "
         "digits, - and _. At most 32 services run. The log keeps the last 10 MB of the output.\n",
     .options = option_rows,
     .notes = "Examples\n"

@@ -1,4 +1,4 @@
-/* Recognises an ephemeral znode that an earlier process of a service has left. It shows nothing about the present one. */
+/* Recognises an ephemeral znode that an earlier process of a service has left. */
 #ifndef LAUNCHER_FORMER_OWNER_H
 #define LAUNCHER_FORMER_OWNER_H
 

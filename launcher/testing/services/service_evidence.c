@@ -107,16 +107,16 @@ static bool is_used(const struct away_clients *away, const struct session_trail 
     return trail->has_request || is_kept || map_get(&away->replacements, (uint64_t)trail->session);
 }
 
-/* Returns true if a session has no connection, although its process exists. known: pid -> whether it exists, so that
- * thousands of brief sessions need one system call. */
-static bool is_given_up(const struct away_clients *away, const struct session_trail *trail, struct map *known)
+/* Returns true if a session has no connection, although its process exists. existing: a cache of such pids, because one
+ * process can have had thousands of sessions. */
+static bool is_given_up(const struct away_clients *away, const struct session_trail *trail, struct map *existing)
 {
-    static bool answers[] = {false, true};
     if (!trail->process || session_is_connected(trail)) return false;
 
     uint64_t pid = (uint64_t)trail->process->number;
-    if (!map_get(known, pid)) map_put(known, pid, &answers[!request_counts_has_exited(&away->counts, trail->process)]);
-    return *(const bool *)map_get(known, pid);
+    if (!map_get(existing, pid) && request_counts_has_exited(&away->counts, trail->process)) return false;
+    map_put(existing, pid, existing);
+    return true;
 }
 
 /* An expiry, a reset, a signal and the end of serving are recorded before the client can react. If the client has

@@ -11,8 +11,8 @@ struct service_evidence {
     struct test_faults faults;
     int64_t changed_us;
     int64_t outage_us, outage_end_us; /* of the last outage that has ended */
-    bool is_blind; /* the processes of all sessions are unknown */
-    char *problem; /* why no verdict about sessions is possible although it should be, or NULL */
+    bool is_blind;                    /* the processes of all sessions are unknown */
+    char *problem;                    /* why no verdict about sessions is possible although it should be, or NULL */
 };
 
 /* The caller calls service_evidence_free(). */

@@ -15,7 +15,7 @@
 struct service_options {
     struct service_spec spec; /* its `variables` are not used */
     json_t *variables;        /* of --env, as in struct service_spec; or NULL */
-    long timeout_ms;          /* the caller presets READY_WITHIN_MS */
+    long timeout_ms;          /* the caller applies the default, READY_WITHIN_MS */
 };
 
 /* The rows of the options, for a struct service_options with static storage. */
