@@ -366,7 +366,7 @@ int explore(const struct explore_options *o, struct explore_summary *s, char **w
 {
     struct sigaction interrupts = {.sa_handler = nothing}, former;
     struct exploration w = {.o = o, .search = &searches[o->search], .summary = s, .began_us = clock_us()};
-    *s = (struct explore_summary){0};
+    *s = (struct explore_summary){.is_one_fault = o->only != NULL, .is_stepped = o->runner != NULL};
     w.recorder.file = o->recording;
     sigaction(SIGCHLD, &interrupts, &former);
     pool_open(&w.pool, o);

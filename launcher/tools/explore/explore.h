@@ -248,13 +248,15 @@ struct explore_summary {
     struct gaps gaps;
     const char *no_kills; /* why no process was killed although the filter asks for it, or NULL */
     bool has_one_order;   /* the sessions never overlap, and no other order was reached */
+    bool is_one_fault;    /* --only has selected the fault */
+    bool is_stepped;      /* a fixture has run the test, with --steps */
     int64_t took_us;
     int64_t fault_us[POINT_FAULT_COUNT]; /* the sum of the times of the runs with each fault, and without one */
     char *failure;                       /* the output of a run that has failed without a fault, or NULL */
 };
 
 /* Returns EXIT_DONE if there is no finding, EXIT_FAILED for findings, EXIT_REFUSED with *why if the command fails
- * without a fault or if no run was judged, EXIT_TIMEOUT if some faults were not tried, EXIT_INTERRUPTED after Ctrl-C,
+ * without a fault or if no run was checked, EXIT_TIMEOUT if some faults were not tried, EXIT_INTERRUPTED after Ctrl-C,
  * EXIT_NO_ENSEMBLE if an ensemble could not be started. */
 int explore(const struct explore_options *o, struct explore_summary *s, char **why);
 void explore_summary_free(struct explore_summary *s);

@@ -125,8 +125,8 @@ void recorder_add_summary(struct recorder *r, const struct explore_summary *s)
     if (!r->file) return;
     struct gaps stored = {0}; /* borrows the names */
     for (size_t i = 0; i < STORED_GAPS; i++) stored.of[stored_gaps[i]] = s->gaps.of[stored_gaps[i]];
-    write_line(r, json_pack("{s:s, s:o, s:s, s:b}", "is", "end", "gaps", gaps_json(&stored), "no_kills",
-                            s->no_kills ? s->no_kills : "", "one_order", s->has_one_order));
+    write_line(r, json_pack("{s:s, s:o, s:s, s:b, s:b}", "is", "end", "gaps", gaps_json(&stored), "no_kills",
+                            s->no_kills ? s->no_kills : "", "one_order", s->has_one_order, "only", s->is_one_fault));
 }
 
 /* --- reading. Each function returns false if its part is malformed. --- */
@@ -288,6 +288,7 @@ static bool read_end(struct recording *r, json_t *line)
     json_array_append(r->kept, line);
     r->summary.no_kills = *no_kills ? no_kills : NULL;
     r->summary.has_one_order = one_order;
+    r->summary.is_one_fault = json_is_true(json_object_get(line, "only"));
     return gaps_read(&r->summary.gaps, gaps);
 }
 

@@ -60,20 +60,26 @@ void result_pass_on(const struct explore_options *o, struct explore_summary *s, 
 
 /* --- all results --- */
 
-/* Exit code 0 needs at least one run that was judged. The exceptions are a shard, whose part may be small, and sessions
- * that never overlap, for which no other order exists. */
+/* Exit code 0 needs at least one run that was checked. The exceptions are a shard, whose part may be small, and
+ * sessions that never overlap, for which no other order exists. */
 int summary_exit(const struct explore_options *o, const struct explore_summary *s, char **why)
 {
     if (s->findings > 0) return EXIT_FAILED;
     if (s->results[RESULT_NOT_TRIED] > 0) return EXIT_TIMEOUT;
 
-    size_t unjudged = s->results[RESULT_NOT_REACHED] + s->results[RESULT_NOT_JUDGED];
+    /* A command that stops with the client's error has skipped the rest of its work. That result is still an answer for
+     * a user who asks about one fault, and a fixture reports it for each run itself. */
+    size_t stopped = s->is_one_fault || s->is_stepped ? 0 : s->results[RESULT_REPORTED];
+    size_t unchecked = s->results[RESULT_NOT_REACHED] + s->results[RESULT_NOT_JUDGED] + stopped;
     bool is_part = o->filter.shards > 1 || s->gaps.of[GAP_OTHER_SHARD].n > 0;
     bool is_expected = s->faults == 0 || is_part || (s->has_one_order && !o->only);
     bool is_incomplete = o->n_with > 0 && s->gaps.of[GAP_NOT_SENT].n > 0;
-    if ((unjudged < s->faults || is_expected) && !is_incomplete) return EXIT_DONE;
+    if ((unchecked < s->faults || is_expected) && !is_incomplete) return EXIT_DONE;
 
-    if (s->results[RESULT_NOT_JUDGED] > 0)
+    if (stopped > 0)
+        *why = xstrdup("no run with a fault could be checked, because the command stops with the client's error; let "
+                       "it retry, or add --strict to treat these runs as findings");
+    else if (s->results[RESULT_NOT_JUDGED] > 0)
         *why = xstrdup("no run with a fault could be checked");
     else if (is_incomplete)
         *why = xstrdup("the command did not send all of the requests that you selected with --only and --with");
@@ -93,6 +99,7 @@ int explore_replay(const struct explore_options *o, struct recording *r, struct 
     s->faults = r->plan.n;
     s->runs = r->n_runs;
     s->has_run = true;
+    s->is_stepped = !r->command;
 
     if (r->command) baseline_read_marks(&r->baseline);
     for (struct recorded_run *run = r->runs; run && run < r->runs + r->n_runs; run++) {

@@ -80,7 +80,7 @@ class Kerberos(Case):
         """Each run has a KDC of its own."""
         command = '"$0" whoami | grep -q "sasl: $1" && "$0" create /a'
         *faults, end = self.objects(None, "explore", "--kerberos", "--faults", "request-lost", "--requests", "create *", "--", "sh", "-c", command,
-                                    ensemble.program("zkcli"), CLIENT)
+                                    ensemble.program("zkcli"), CLIENT, code=4)
         self.assertEqual([(f["name"], f["result"]) for f in faults], [("create /a:request lost", "reported")])
         self.assertEqual(end["findings"], 0)
 

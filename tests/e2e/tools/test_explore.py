@@ -170,10 +170,26 @@ class Handled(Case):
         self.assertEqual(end["findings"], 0)
 
     def test_reported_to_the_command(self):
-        """The command ends with ConnectionLoss, so it was told."""
-        status, results, _ = self.results(CONNECT + 'client.create("/a")\nclient.stop()\n', "--faults", "reply-lost")
-        self.assertEqual(status, 0)
+        """The command ends with ConnectionLoss, which is no finding, but checks nothing."""
+        program = CONNECT + 'client.create("/a")\nclient.stop()\n'
+        junit, recording = os.path.join(self.folder, "report.xml"), os.path.join(self.folder, "runs.jsonl")
+        status, results, _ = self.results(program, "--faults", "reply-lost", "--junit", junit, "--record", recording)
+        self.assertEqual(status, 4)
         self.assertEqual(results["create /a:reply lost"]["reported"], "ConnectionLoss")
+        with open(junit) as f:
+            self.assertIn('tests="1" failures="0" errors="0" skipped="1"', f.read())
+
+        status, out, _ = self.pc(None, "explore", "--replay", recording, "--tap")
+        self.assertEqual(status, 4)
+        self.assertRegex(out, r"ok 1 - create /a:reply lost # SKIP")
+
+    @harness.slow
+    def test_a_selected_fault_may_be_reported(self):
+        program, recording = CONNECT + 'client.create("/a")\nclient.stop()\n', os.path.join(self.folder, "runs.jsonl")
+        self.assertEqual(self.results(program, "--only", "create /a:reply lost", "--record", recording)[0], 0)
+        self.assertEqual(self.pc(None, "explore", "--replay", recording)[0], 0)
+        for shard in "1/2", "2/2":
+            self.assertEqual(self.results(program, "--faults", "reply-lost", "--shard", shard)[0], 0)
 
     @harness.slow
     def test_an_earlier_message_of_a_go_test_is_a_gap(self):

@@ -111,7 +111,7 @@ class Promise(Case):
             both.create("/orders/1")
             both.commit()
             """, "--faults", "reply-lost", "--requests", "/orders/*")
-        self.assertEqual((status, {name: row["result"] for name, row in rows.items()}), (0, {"multi /orders:reply lost": "reported"}))
+        self.assertEqual((status, {name: row["result"] for name, row in rows.items()}), (4, {"multi /orders:reply lost": "reported"}))
 
 
 class Plan(Case):

@@ -344,7 +344,10 @@ static void add_finding(struct explore_output *o, struct defect *d, const struct
 /* Keeps the result for TAP and JUnit. */
 static void note_test(struct explore_output *o, const struct explored *x, bool passed)
 {
-    enum gap gap = x->finding.judgement->gap;
+    const struct judgement *j = x->finding.judgement;
+    const char *skipped = j->gap != GAP_NONE ? gap_rows[j->gap].words : NULL;
+    if (j->result == RESULT_REPORTED) skipped = "stopped the command with the client's error";
+
     struct bytes why = {0};
     if (!passed) {
         char *text = finding_text(x, formats[o->format].subject), *again = repeating_command(o, x);
@@ -357,7 +360,7 @@ static void note_test(struct explore_output *o, const struct explored *x, bool p
                                                     .passed = passed,
                                                     .is = "",
                                                     .why = passed ? NULL : bytes_text(&why),
-                                                    .skipped = gap != GAP_NONE ? gap_rows[gap].words : NULL,
+                                                    .skipped = skipped,
                                                     .took_us = x->took_us};
 }
 
