@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/xalloc.h"
@@ -92,16 +93,48 @@ static bool has_command(const char *text)
     return *text != '\0';
 }
 
-/* Reads the file without a byte order mark and Windows line ends, which shells do not accept. */
-static bool read_text(struct script *s, char **why)
+/* Turns each CR into LF if the text has only CR between its lines. In another text, a CR may be data. */
+static void convert_cr_lines(struct bytes *text)
+{
+    size_t end = text->len;
+    while (end > 0 && (text->data[end - 1] == '\n' || text->data[end - 1] == '\r')) end--;
+    if (memchr(text->data, '\n', end)) return;
+
+    for (size_t i = 0; i < end; i++)
+        if (text->data[i] == '\r') text->data[i] = '\n';
+}
+
+/* Returns why a shell would skip a part of the line, or NULL. */
+static const char *line_problem(struct slice line)
+{
+    size_t len = (size_t)line.len, indent = 0;
+    if (memchr(line.p, '\0', len)) return "the line contains a NUL byte; remove it, or save the scenario as UTF-8";
+
+    while (indent < len && strchr(BLANKS, line.p[indent])) indent++;
+    bool is_comment = indent < len && line.p[indent] == '#';
+    if (is_comment && memchr(line.p, '\r', len))
+        return "the comment ends with CR, but other lines end with LF; save the scenario with LF as its line ends";
+    return NULL;
+}
+
+/* Reads the file without a byte order mark and with Unix line ends, because shells accept nothing else. */
+static bool read_text(struct script *s, const char *file, char **why)
 {
     struct bytes text;
     bool ok = text_read(&text, s->path, "scenario", why) == 0;
-    for (struct slice rest = bytes_slice(&text), line; ok && text_line(&rest, &line);) {
+    struct stat st;
+    bool is_converted = text.head > 0 || (stat(s->path, &st) == 0 && (size_t)st.st_size != text.len);
+    s->needs_copy |= ok && text.len > 0 && (is_converted || memchr(text.data, '\r', text.len));
+    if (ok && text.len > 0) convert_cr_lines(&text);
+
+    size_t number = 1;
+    for (struct slice rest = bytes_slice(&text), line; ok && text_line(&rest, &line); number++) {
+        const char *problem = line_problem(line);
+        if (problem) *why = xasprintf("%s:%zu: %s", file, number, problem);
+        ok = !problem;
         bytes_put(&s->text, line.p, (size_t)line.len);
         bytes_u8(&s->text, '\n');
     }
-    s->needs_copy |= ok && text.len > 0 && (text.head > 0 || memchr(text.data, '\r', text.len));
     text_free(&text);
     return ok;
 }
@@ -111,7 +144,7 @@ bool script_read(struct script *s, const char *file, char **why)
     /* A pipe can be read only once, so the shell gets a copy. */
     char *real = file_is_stream(file) ? NULL : path_real(file);
     *s = (struct script){.path = real ? real : xstrdup(file), .needs_copy = !real};
-    if (!read_text(s, why)) return false;
+    if (!read_text(s, file, why)) return false;
 
     const char *text = bytes_text(&s->text);
     if (!has_command(text)) {

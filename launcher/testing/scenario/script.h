@@ -11,13 +11,13 @@ enum { SCRIPT_SHELL_WORDS_MOST = 8 };
 struct script {
     char *path;                               /* absolute; for a pipe, as it was given */
     struct bytes text;                        /* with Unix line ends */
-    bool needs_copy;                          /* it is a pipe, or has a byte order mark or Windows line ends */
+    bool needs_copy;                          /* it is a pipe, or has another encoding or other line ends */
     char *shell[SCRIPT_SHELL_WORDS_MOST + 1]; /* the path of the shell and its options, terminated by NULL */
     bool has_other_engine;                    /* set by the caller: the function needs_zkserver skips the script */
 };
 
-/* Reads a script and chooses its shell. Returns false with *why if the script cannot be read, contains no command, or
- * needs an interpreter that is missing or is no shell. The memory is never freed. */
+/* Reads a script and chooses its shell. Returns false with *why if the script cannot be read, contains a NUL byte or
+ * no command, or needs an interpreter that is missing or is no shell. The memory is never freed. */
 bool script_read(struct script *s, const char *file, char **why);
 
 /* Writes the files that the script needs to the folder of the ensemble. Returns the command line that runs the script,

@@ -94,7 +94,10 @@ bool utf16_begins(const uint8_t *p, size_t len, bool *big_endian)
     if (len < 2) return false;
     uint8_t x = p[0], y = p[1];
     *big_endian = x == 0xfe || x == 0;
-    return (x == 0xff && y == 0xfe) || (x == 0xfe && y == 0xff) || (!x != !y);
+    if ((x == 0xff && y == 0xfe) || (x == 0xfe && y == 0xff)) return true;
+
+    /* A single zero in a longer text is a stray byte. */
+    return !x != !y && (len < 4 || memchr(p + 2, 0, len - 2));
 }
 
 static uint32_t unit_at(const uint8_t *p, bool big_endian)

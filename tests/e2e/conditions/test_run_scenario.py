@@ -120,6 +120,19 @@ class Shell(Case):
                 status, _, err = self.run_script(first + text, "-n", "1")
                 self.assertEqual(status, expected, err)
 
+    def test_only_cr_as_line_ends(self):
+        for text in "#!/bin/sh\r# why\rassert running 1\rassert running 2\r", "assert running 1\r\rassert running 2\r\n":
+            status, out, err = self.run_script(text, "-n", "1", "--tap")
+            self.assertEqual(status, 1, err)
+            self.assertRegex(out, r"\nok 1 - running = 1\nnot ok 2 - running = 2\n")
+
+    def test_bytes_that_would_hide_commands(self):
+        for text, said in (("\0assert running 2\n", "scenario.sh:1: .*NUL"), ("true\n# \0\nassert running 2\n", "scenario.sh:2: .*NUL"),
+                           ("#\0 why\ntrue\n", "scenario.sh:1: .*NUL"), ("true\n # why\rassert running 2\n", "scenario.sh:2: .*CR")):
+            status, _, err = self.run_script(text, "-n", "1")
+            self.assertEqual(status, 2, err)
+            self.assertRegex(err, said)
+
     @harness.slow
     def test_the_language_of_bash(self):
         shells = [first for first in self.SHELLS if "dash" not in first]
