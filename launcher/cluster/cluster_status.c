@@ -1,6 +1,9 @@
 /* Decodes the status of a cluster. launcher/supervisor/process/status.c encodes it. */
 #include "launcher/cluster/cluster_status.h"
 
+#include <stdio.h>
+
+#include "base/bytes.h"
 #include "launcher/protocol/status_fields.h"
 
 const char *obstacle_name(enum obstacle obstacle)
@@ -70,11 +73,30 @@ static struct server_status server_status_of(const json_t *row)
     return s;
 }
 
+/* Returns the exact path of the cluster's folder. A status only borrows its texts, so a decoded path is kept until the
+ * process exits, once for each folder. */
+static const char *folder_of(const json_t *object)
+{
+    static json_t *decoded;
+    const char *hex = json_string_value(FIELD(object, status_cluster, dir_hex));
+    if (!hex) return FIELD(object, status_cluster, dir);
+
+    if (!decoded) decoded = json_object();
+    if (!json_object_get(decoded, hex)) {
+        struct bytes path = {0};
+        unsigned char byte;
+        for (const char *p = hex; p[0] && p[1] && sscanf(p, "%2hhx", &byte) == 1; p += 2) bytes_u8(&path, byte);
+        json_object_set_new(decoded, hex, json_string_nocheck(bytes_text(&path)));
+        bytes_free(&path);
+    }
+    return json_string_value(json_object_get(decoded, hex));
+}
+
 struct cluster_status cluster_status_of(const json_t *object)
 {
     struct cluster_status s = {
         .name = FIELD(object, status_cluster, name),
-        .dir = FIELD(object, status_cluster, dir),
+        .dir = folder_of(object),
         .connect = FIELD(object, status_cluster, connect),
         .headless = FIELD(object, status_cluster, headless),
         .tls = FIELD(object, status_cluster, tls),

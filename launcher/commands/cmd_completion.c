@@ -294,7 +294,7 @@ static bool put_znodes(struct bytes *out, const struct typed *t)
     json_t *status = slash && *t->value == '/' ? status_of(&t->g) : NULL;
     if (!status) return false;
     struct zk_config config = {.hosts = FIELD(status, status_cluster, connect),
-                               .tls = security_client(FIELD(status, status_cluster, dir)),
+                               .tls = security_client(cluster_status_of(status).dir),
                                .timeout = ZNODES_WITHIN_MS,
                                .own = true};
     struct zk *zk = zk_open(&config, &literal);

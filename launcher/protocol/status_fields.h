@@ -6,6 +6,7 @@
 
 struct status_cluster {
     const char *name, *dir, *connect, *hostnames, *headless, *tls, *attached, *stopped_cause, *stopped_text;
+    json_t *dir_hex; /* only if the folder's path is not valid UTF-8, so that `dir` is escaped */
     bool sasl, kerberos, probe, leader_outside;
     int64_t supervisor, sync_limit_ms, leader, epoch, voters, running, needed, joined, stopped_us, stopped_slept_us;
     json_t *servers, *quorum, *faults, *broken;

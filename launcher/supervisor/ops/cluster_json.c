@@ -7,6 +7,7 @@
 #include "launcher/cluster/network/hostnames.h"
 #include "launcher/disks/data_files.h"
 #include "launcher/disks/disk_reader.h"
+#include "launcher/protocol/event_line.h"
 #include "launcher/protocol/status_fields.h"
 #include "launcher/supervisor/losses/losses.h"
 #include "launcher/supervisor/losses/recovery.h"
@@ -66,6 +67,8 @@ json_t *cluster_json(struct supervisor *s, int64_t status_id)
     char *connect = cluster_connect_string(s->cluster);
     json_t *all = OBJECT(status_cluster, (name, s->cluster->name), (dir, s->cluster->dir), (supervisor, getpid()),
                          (connect, connect), (servers, rows));
+    if (strcmp(FIELD(all, status_cluster, dir), s->cluster->dir) != 0)
+        FIELD_SET(all, status_cluster, dir_hex, text_hex_json(s->cluster->dir));
     set_votes(s, all);
     const struct member *m = &s->cluster->members[0];
     const struct ensemble_now now = ensemble_now(s);
