@@ -313,34 +313,81 @@ static bool names_host(const char *name, const char *line)
     return has_word(name, line, strcspn(line, ":")) || (has_domain && has_word(name, line, strcspn(line, ".:")));
 }
 
-/* Returns true if the number is the id of a server that the file lists, or the client port of the file, or if the file
- * has the name of a listed host. */
-static bool names_server(const char *path, long number)
+static json_t *settings_of(const char *path)
 {
     char *text = conf_text(path);
     json_t *settings = settings_parse(slice_str(text));
     free(text);
+    return settings;
+}
 
+static bool is_server_key(const char *key)
+{
+    return strncmp(key, "server.", strlen("server.")) == 0;
+}
+
+/* Returns true if the number is the id of a server that the file lists, or the client port of the file. */
+static bool has_number(json_t *settings, long number)
+{
     /* The ids in a dynamicConfigFile are not read here. */
-    bool is_named = settings_get(settings, "dynamicConfigFile") && number <= SERVER_ID_MOST;
+    bool has = settings_get(settings, "dynamicConfigFile") && number <= SERVER_ID_MOST;
     settings_each_key(key, settings) {
         const char *value = settings_get(settings, key), *client = strchr(value, ';');
-        if (strncmp(key, "server.", strlen("server.")) == 0)
-            is_named |= conf_last_number(key) == number || (client && conf_last_number(client) == number) ||
-                        names_host(file_name(path), value);
+        if (is_server_key(key))
+            has |= conf_last_number(key) == number || (client && conf_last_number(client) == number);
         else if (strcmp(key, "clientPort") == 0 || strcmp(key, "secureClientPort") == 0)
-            is_named |= conf_last_number(value) == number;
+            has |= conf_last_number(value) == number;
     }
-    json_decref(settings);
+    return has;
+}
+
+/* Returns true if the file has the name of a host that it lists. */
+static bool names_listed_host(const char *name, json_t *settings)
+{
+    bool is_named = false;
+    settings_each_key(key, settings) is_named |= is_server_key(key) && names_host(name, settings_get(settings, key));
     return is_named;
 }
 
-static bool is_beside_usual(const struct conf_search *found, const char *path)
+/* Returns true if the other file has each server of the first one, with the same id and host. A server may call itself
+ * 0.0.0.0. */
+static bool has_servers_of(json_t *first, json_t *other)
+{
+    static const char own[] = "0.0.0.0:";
+    bool has = true;
+    settings_each_key(key, first) {
+        if (!is_server_key(key)) continue;
+        const char *a = settings_get(first, key), *b = settings_get(other, key);
+        bool is_own = b && (strncmp(a, own, strlen(own)) == 0 || strncmp(b, own, strlen(own)) == 0);
+        has &= is_own || (b && strncasecmp(a, b, strcspn(a, ":") + 1) == 0);
+    }
+    return has;
+}
+
+/* Returns true if a file beside a zoo.cfg belongs to one server. number: the one in its name. */
+static bool is_member_file(const char *path, long number, const char *usual_path)
+{
+    const char *name = file_name(path);
+    json_t *settings = settings_of(path), *usual = settings_of(usual_path);
+    bool is_numbered = has_number(settings, number), is_named = names_listed_host(name, settings);
+    bool is_same_ensemble = has_servers_of(settings, usual) && has_servers_of(usual, settings);
+    json_decref(settings);
+    json_decref(usual);
+
+    /* A copy from a host has the name of that host. zoo1.cfg is a member, even if its host is called zoo1. */
+    const char *extension = strrchr(name, '.');
+    bool ends_with_number = extension && extension > name && isdigit((unsigned char)extension[-1]);
+    if (is_named && is_same_ensemble) return is_numbered && ends_with_number;
+    return is_numbered || is_named;
+}
+
+/* Returns the path of the zoo.cfg in the folder of a file, or NULL. */
+static const char *usual_beside(const struct conf_search *found, const char *path)
 {
     size_t folder = (size_t)(file_name(path) - path);
     for (const struct found_conf *f = found->items; f < found->items + found->n; f++)
-        if (strncmp(f->path, path, folder) == 0 && is_usual(f->path + folder)) return true;
-    return false;
+        if (strncmp(f->path, path, folder) == 0 && is_usual(f->path + folder)) return f->path;
+    return NULL;
 }
 
 /* Returns the number in a file name. That of a date such as 2024-01-02 is its year, because its day can be an id. */
@@ -353,13 +400,13 @@ static long number_in(const char *name)
     return conf_last_number(name);
 }
 
-/* Old copies of a zoo.cfg, such as zoo-2024.cfg, are no members. */
+/* Old copies of a zoo.cfg, such as zoo-2024.cfg or zk101-backup.cfg, are no members. */
 static void skip_copies(struct conf_search *found)
 {
     for (struct found_conf *f = found->items; f < found->items + found->n; f++) {
         long number = number_in(file_name(f->path));
-        bool may_be_copy = f->kind == FOUND_MEMBER && number >= 0 && is_beside_usual(found, f->path);
-        if (!may_be_copy || names_server(f->path, number)) continue;
+        const char *usual = f->kind == FOUND_MEMBER && number >= 0 ? usual_beside(found, f->path) : NULL;
+        if (!usual || is_member_file(f->path, number, usual)) continue;
         f->kind = FOUND_SAMPLE;
         found->n_members--;
     }

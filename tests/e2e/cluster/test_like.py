@@ -166,6 +166,8 @@ spec:
                    "date-first": {"zoo.cfg": member, "2023-01-zookeeper.cfg": alone + "initLimit=5\nsyncLimit=2\nserver.1=zookeeper:2888:3888\n"},
                    "ports": {"zoo.cfg": old, **{"zoo-%d.cfg" % port: member.replace("2181", str(port)) for port in (2181, 2182, 2183)}},
                    "hosts": {"zoo.cfg": alone, "zk101-2024.cfg": by_host.replace("server.3", "server.4"), **{"zk10%d.cfg" % i: by_host for i in (1, 2, 3)}},
+                   "host-backups": {"zoo.cfg": by_host, **{"zk10%d-backup.cfg" % i: by_host for i in (1, 2, 3)}},
+                   "id-backups": {"zoo.cfg": member, **{"node%d-old.cfg" % i: member for i in (1, 2, 3)}},
                    "both": {"zoo.cfg": alone, "zoo-2024.cfg": old, **numbered},
                    "backup": {"zoo.cfg": member, "old/zoo.cfg": old}}
         for name, files in layouts.items():
