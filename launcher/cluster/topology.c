@@ -364,6 +364,7 @@ void topology_load(struct topology *t, const char *dir)
     if (good) load_members(t, json_object_get(note, "members"));
     t->is_twin = good && json_is_true(json_object_get(note, "twin"));
     t->has_twin_members = good && json_is_true(json_object_get(note, "twin_members"));
+    t->client_port_ids = good ? (uint64_t)json_integer_value(json_object_get(note, "client_port_ids")) : 0;
     t->has_leaving = json_is_integer(json_object_get(note, "leaving"));
     t->leaving = (int)json_integer_value(json_object_get(note, "leaving"));
     t->leaving_keeps_data = json_is_true(json_object_get(note, "leaving_keeps_data"));
@@ -386,7 +387,7 @@ struct topology_note {
     const char *apache_release;
     json_t *members;
     bool twin, twin_members;
-    int64_t leaving;
+    int64_t client_port_ids, leaving;
     bool leaving_keeps_data;
 };
 
@@ -418,6 +419,7 @@ bool topology_store(const struct topology *t, const char *dir, char **why)
     if (t->n_members) FIELD_SET(note, topology_note, members, members_json(t));
     if (t->is_twin) FIELD_SET(note, topology_note, twin, true);
     if (t->has_twin_members) FIELD_SET(note, topology_note, twin_members, true);
+    if (t->client_port_ids) FIELD_SET(note, topology_note, client_port_ids, (int64_t)t->client_port_ids);
     if (t->has_leaving) FIELD_SET(note, topology_note, leaving, t->leaving);
     if (t->has_leaving) FIELD_SET(note, topology_note, leaving_keeps_data, t->leaving_keeps_data);
     char *text = json_dumps(note, JSON_COMPACT);

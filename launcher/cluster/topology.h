@@ -47,10 +47,17 @@ struct topology {
     bool keeps_only_ids; /* the members have the ids of the previous voters, but the properties of the options */
     bool is_twin;        /* `up --like` has copied the settings */
     bool has_twin_members; /* it has copied the members, and no command has changed them */
+    uint64_t client_port_ids; /* the servers whose lines have a client port, as in the original of a twin */
     bool has_leaving;    /* the removal of a member was interrupted */
     int leaving;         /* its id */
     bool leaving_keeps_data;
 };
+
+/* Returns the bit of a server in client_port_ids. The ids begin with 1. */
+static inline uint64_t topology_id_bit(int id)
+{
+    return id >= 1 && id <= 64 ? UINT64_C(1) << (id - 1) : 0;
+}
 
 /* The rows for a command's options. TAKE: topology_take(), or a function that calls it. TO: the topology.
  * The help follows VALUE, and further members may follow the help. SERVER_OPTIONS is the part that also suits a single

@@ -9,6 +9,7 @@
 #include "client/shell/terminal.h"
 #include "launcher/system/exits.h"
 #include "launcher/terminal/talk.h"
+#include "launcher/twin/client_ports.h"
 #include "launcher/twin/twin.h"
 
 static void print_rows(const struct twin *t, const struct twin_source *source, enum twin_rows which)
@@ -30,6 +31,7 @@ int run_twin(const struct twin_source *source, struct topology *topology, long *
     struct twin twin = {0};
     char *why = NULL;
     bool ok = original_read(&original, source, &why) && twin_plan(&twin, &original, topology, &why);
+    if (ok) twin_plan_client_ports(&twin, &original, topology, source->engine);
     char *reason = xasprintf("`%s` skips fsync, unless you add --set forceSync=yes", command);
     if (ok && !topology_sets(topology, "forceSync"))
         twin_note(&twin, TWIN_DIFFERS, xstrdup("default"), xstrdup("forceSync=yes"), xstrdup("no"), reason);

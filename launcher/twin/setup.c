@@ -18,6 +18,7 @@
 #include "launcher/terminal/advice.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/terminal/talk.h"
+#include "launcher/twin/client_ports.h"
 #include "launcher/twin/read/original_read.h"
 #include "launcher/znodes/apache.h"
 #include "launcher/znodes/saves.h"
@@ -83,6 +84,12 @@ static int read_data(struct twin_setup *setup, const struct hosts *hosts, const 
     setup->znodes = state_znodes(s);
     setup->left_out = d.left_out;
     setup->unreadable = d.unreadable;
+    setup->masked = d.masked;
+    if (d.masked.n > 0)
+        twin_note(&setup->twin, TWIN_DIFFERS, xstrdup(d.masked.path),
+                  xasprintf("%zu masked ACL%s", d.masked.n, plural(d.masked.n)), xstrdup("world:anyone:cdrwa"),
+                  "no password matches a masked digest, so these znodes get the open ACL; to copy their ACLs, read the "
+                  "original with --auth and the permission ADMIN");
     return 0;
 }
 
@@ -188,6 +195,11 @@ static void put_data(struct bytes *b, const struct twin_setup *setup)
     if (setup->unreadable)
         bytes_printf(b, "; %zu znode%s could not be read because of the ACL (give credentials with --auth)",
                      setup->unreadable, plural(setup->unreadable));
+    if (setup->masked.n > 0) {
+        bytes_printf(b, "; ");
+        masked_acls_put(b, &setup->masked);
+        bytes_printf(b, " (give credentials with --auth)");
+    }
     bytes_u8(b, '\n');
 }
 
@@ -206,7 +218,7 @@ struct twin_origin {
 
 /* The field `data`. */
 struct twin_data_object {
-    int64_t znodes, left_out, unreadable;
+    int64_t znodes, left_out, unreadable, masked_acls;
     const char *from;
 };
 
@@ -218,7 +230,7 @@ json_t *twin_setup_json(const struct twin_setup *setup)
     free(source);
     if (setup->data_name) {
         data = OBJECT(twin_data_object, (znodes, setup->znodes), (left_out, setup->left_out),
-                      (unreadable, setup->unreadable));
+                      (unreadable, setup->unreadable), (masked_acls, setup->masked.n));
         FIELD_SET(data, twin_data_object, from, setup->data_name);
     }
     FIELD_SET(all, twin_origin, data, data);
@@ -236,6 +248,7 @@ int twin_setup_prepare(struct twin_setup *setup, struct cluster *c)
     interrupt_report(xstrdup("interrupted; nothing was started"));
     if (!exit) exit = read_original(setup, &o, &s, &why);
     if (!exit && !twin_plan(&setup->twin, &o, &c->topology, &why)) exit = EXIT_REFUSED;
+    if (!exit) twin_plan_client_ports(&setup->twin, &o, &c->topology, setup->engine);
     if (!exit && s.tree) exit = store_data(setup, c, &s, &why);
     interrupt_release();
     original_free(&o);
@@ -247,5 +260,6 @@ void twin_setup_free(struct twin_setup *setup)
 {
     remote_auth_free(&setup->auth);
     twin_free(&setup->twin);
+    masked_acls_free(&setup->masked);
     free(setup->data_name);
 }

@@ -4,6 +4,7 @@
 
 #include "launcher/cli/command.h"
 #include "launcher/twin/twin.h"
+#include "launcher/znodes/masked_acls.h"
 #include "launcher/znodes/remote.h"
 
 /* The options of `up --like`, and the result. Zero-initialised is valid: an ordinary `up`. */
@@ -19,6 +20,7 @@ struct twin_setup {
     struct twin twin;
     char *data_name; /* where the znodes came from; NULL: nowhere */
     size_t znodes, left_out, unreadable;
+    struct masked_acls masked;
 };
 
 /* Adds the members and settings of the original to the topology of the cluster, and stores the znodes for its first

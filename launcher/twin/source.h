@@ -13,6 +13,7 @@ struct twin_source {
     const char *paths[TWIN_PATHS_MOST]; /* the values of --like, in their order */
     size_t n;
     const char *service; /* a member of the wanted ensemble; NULL: the files must contain one ensemble */
+    const char *engine;  /* for run_twin(): the value of --engine, or NULL */
 };
 
 /* The rows for a command's options. TO: the source. VALUE and HELP describe --like. */

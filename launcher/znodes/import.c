@@ -6,13 +6,13 @@
 
 #include "base/xalloc.h"
 #include "launcher/terminal/progress.h"
+#include "launcher/znodes/sequences.h"
 
 /* Maximum number of pending requests. */
 enum { AT_ONCE = 1000 };
 
 /* The state of a znode in the file. */
 struct entry_result {
-    bool there;
     bool same_acl; /* it exists and has the ACL of the file */
     bool skipped;  /* it is ephemeral and is not imported */
     bool later;    /* its ACL is set after its descendants have been created */
@@ -24,6 +24,8 @@ struct importing {
     const struct znode_file *f;
     const struct import_rules *rules;
     struct entry_result *fates;
+    struct present_znode *present; /* for each znode of the file */
+    struct sequences sequences;
     size_t kept; /* number of implied znodes that existed */
     char **why;
 };
@@ -47,7 +49,9 @@ static void on_acl(void *arg, const struct zk_reply *reply)
 static void on_exists(void *arg, const struct zk_reply *reply)
 {
     struct pending_check *q = arg;
-    q->of->fates[q->k].there = reply->err == ZK_OK || reply->err == ZK_NO_AUTH; /* it exists but must not be read */
+    struct present_znode *present = &q->of->present[q->k];
+    present->exists = reply->err == ZK_OK || reply->err == ZK_NO_AUTH; /* it exists but must not be read */
+    if (reply->err == ZK_OK) present->counter = sequence_of_stat(reply->stat.cversion, reply->stat.num_children);
     if (reply->err != ZK_OK && reply->err != ZK_NO_NODE && reply->err != ZK_NO_AUTH) *q->err = reply->err;
     /* A read is cheaper than an unnecessary write. */
     if (reply->err == ZK_OK && q->of->im->mode == IMPORT_MERGE)
@@ -78,7 +82,7 @@ static int look(struct importing *i)
     size_t n = 0;
     const char *first = NULL;
     for (size_t k = 0; k < i->f->n; k++) {
-        if (!i->fates[k].there || i->f->list[k].implied || strcmp(i->f->list[k].path, "/") == 0) continue;
+        if (!i->present[k].exists || i->f->list[k].implied || strcmp(i->f->list[k].path, "/") == 0) continue;
         if (!first) first = i->f->list[k].path;
         n++;
     }
@@ -201,11 +205,11 @@ static bool put_znode(struct importing *i, struct znode_writer *w, size_t k)
         i->im->left_out++;
         return true;
     }
-    if (entry_result->there && z->implied) {
+    if (i->present[k].exists && z->implied) {
         i->kept++;
         return true;
     }
-    if (entry_result->there || strcmp(z->path, "/") == 0) {
+    if (i->present[k].exists || strcmp(z->path, "/") == 0) {
         entry_result->later = !entry_result->same_acl; /* a multi cannot set an ACL */
         return writer_put(w, &(struct zk_op){.type = OP_SET_DATA, .path = z->path, .data = z->data, .version = -1});
     }
@@ -249,7 +253,11 @@ static int tell(struct importing *i, const struct znode_writer *w, bool over)
     i->im->removed = done->removed;
     if (over) return 0;
     struct bytes b = {0};
-    if (failed) {
+    char *unraised = failed ? sequences_failure(&i->sequences, failed->path, err) : NULL;
+    if (unraised) {
+        bytes_printf(&b, "%s", unraised);
+        free(unraised);
+    } else if (failed) {
         const struct file_znode *z = failed->type == OP_DELETE ? NULL : znode_file_find(i->f, failed->path);
         for (size_t k = 0; k < sizeof names / sizeof *names; k++)
             if (names[k].type == failed->type) doing = names[k].doing;
@@ -267,16 +275,35 @@ static int tell(struct importing *i, const struct znode_writer *w, bool over)
     return failed ? EXIT_FAILED : EXIT_INTERRUPTED;
 }
 
+/* Raises the counters of the parents that have existed before the import, or those of the new ones. */
+static bool put_fillers(struct znode_writer *w, const struct sequences *s, bool existing)
+{
+    bool ok = true;
+    for (size_t k = 0; k < s->n && ok; k++)
+        if (s->list[k].exists == existing) ok = writer_put_fillers(w, &s->list[k]);
+    return ok;
+}
+
 static int write_all(struct importing *i, char *const *others, size_t n_others)
 {
-    struct znode_writer *w = writer_new(i->zk, (size_t)i->rules->max_buffer, n_others + i->f->n);
-    bool ok = true;
+    const struct sequences *s = &i->sequences;
+    size_t total = n_others + i->f->n;
+    for (size_t k = 0; k < s->n; k++) {
+        total += 2 * s->list[k].missing;
+        if (s->list[k].is_closed) i->fates[s->list[k].znode - i->f->list].later = true;
+    }
+    struct znode_writer *w = writer_new(i->zk, (size_t)i->rules->max_buffer, total);
+
+    /* The ACL of an existing parent may forbid raising its counter. The import then fails before it writes a znode. */
+    bool ok = put_fillers(w, s, true) && writer_wait(w);
     /* Deletes in reverse order, because children follow their parents. */
     for (size_t k = n_others; k-- > 0 && ok;)
         if (!znode_is_servers_own(others[k]))
             ok = writer_put(w, &(struct zk_op){.type = OP_DELETE, .path = others[k], .version = -1});
     if (n_others && ok && !znode_file_find(i->f, "/")) ok = renew_root(i, w);
     for (size_t k = 0; k < i->f->n && ok; k++) ok = put_znode(i, w, k);
+    /* A new parent gets its children first, because the servers delete a container that has lost its last child. */
+    ok = ok && put_fillers(w, s, false);
     /* Sets the remaining ACLs in reverse order, because an ACL may forbid further changes below its znode. */
     for (size_t k = i->f->n; k-- > 0 && ok;)
         if (i->fates[k].later && !i->fates[k].skipped)
@@ -294,11 +321,15 @@ int import_znodes(struct import *im, struct zk *zk, const struct znode_file *f, 
     struct importing i = {.im = im, .zk = zk, .f = f, .rules = rules, .why = why};
     struct zk_walk others = {0};
     i.fates = xcalloc(f->n + 1, sizeof *i.fates);
+    i.present = xcalloc(f->n + 1, sizeof *i.present);
     int exit = im->mode == IMPORT_REPLACE ? import_list_all(zk, &others, why) : look(&i);
     if (!exit) exit = check_parents(&i);
+    if (!exit && !im->versions) exit = sequences_plan(&i.sequences, zk, f, im, rules, i.present, why);
     if (!exit) interrupt_note();
     if (!exit) exit = write_all(&i, others.paths, others.n);
     zk_walk_free(&others);
+    sequences_free(&i.sequences);
+    free(i.present);
     free(i.fates);
     return exit;
 }

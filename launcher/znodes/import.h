@@ -40,6 +40,7 @@ enum import_mode {
 struct import {
     enum import_mode mode;
     bool ephemerals; /* ephemeral znodes become persistent; otherwise they are skipped */
+    bool versions;   /* the caller sets the counters afterwards (versions.h), so the client does not raise them */
     size_t created, changed, removed, left_out;
 };
 
@@ -73,6 +74,7 @@ struct written {
     size_t created, changed, removed;
 };
 
+struct sequence;
 struct znode_writer;
 
 /* Creates a writer. most: maximum size of a request in bytes. total: expected number of operations, for the progress
@@ -84,6 +86,8 @@ void writer_free(struct znode_writer *w);
 /* Adds an operation after all previous ones. Borrowed data must stay valid until writer_wait(). Returns false after an
  * error or Ctrl-C; then nothing more is sent. */
 bool writer_put(struct znode_writer *w, const struct zk_op *op);
+/* Does the same for the operations that raise the counter of a parent. They are not counted as written. */
+bool writer_put_fillers(struct znode_writer *w, const struct sequence *q);
 /* Does the same for setACL, which a multi cannot contain. */
 bool writer_put_acl(struct znode_writer *w, const char *path, struct vector acl);
 

@@ -8,6 +8,7 @@
 
 #include "base/xalloc.h"
 #include "launcher/terminal/progress.h"
+#include "launcher/znodes/sequences.h"
 
 /* Limits for replacing the tree in one transaction: number of operations, and of attempts if other clients write
  * concurrently. */
@@ -23,7 +24,8 @@ struct once {
     const struct znode_file *f;
     size_t most; /* maximum size of the request in bytes */
     struct zk_op *ops;
-    size_t n, removes;
+    size_t n, removes, fillers; /* the deletions are the first operations, and the fillers the last ones */
+    struct sequences sequences;
     struct zk_answer data, acl; /* responses for the root */
 };
 
@@ -44,6 +46,32 @@ static bool file_fits(const struct import *im, const struct znode_file *f, size_
         if (!z->path[1] && !slice_equal(bytes_slice(&z->acl->raw), ACL_WORLD_ALL.raw)) return false;
     }
     return size <= most;
+}
+
+/* Adds the operations that raise the counters, if the request has room for all of them. size: its bytes until now.
+ * Otherwise raise_counters() follows the request, and needs the open ACL at each closed parent. */
+static void put_fillers(struct once *o, size_t size)
+{
+    const struct sequences *s = &o->sequences;
+    size_t n = 0;
+    bool has_closed = false;
+    for (size_t k = 0; k < s->n; k++) {
+        n += 2 * s->list[k].missing;
+        size += s->list[k].missing * (2 * (strlen(s->list[k].filler) + 64));
+        has_closed |= s->list[k].is_closed;
+    }
+    o->fillers = has_closed || n > ONCE_OPS || size > o->most ? 0 : n;
+
+    o->ops = xrealloc(o->ops, (o->n + o->fillers + 1) * sizeof *o->ops);
+    for (size_t k = 0; k < s->n; k++) {
+        const struct sequence *q = &s->list[k];
+        for (size_t i = 0; o->fillers && i < q->missing; i++) {
+            o->ops[o->n++] = sequence_create_op(q);
+            o->ops[o->n++] = sequence_delete_op(q);
+        }
+        for (size_t i = o->removes; q->is_closed && i < o->n; i++)
+            if (o->ops[i].path == q->path) o->ops[i].acl = ACL_WORLD_ALL;
+    }
 }
 
 /* Builds the operations. Returns false if they exceed the size of a request. */
@@ -78,6 +106,7 @@ static bool put_ops(struct once *o, char *const *paths, size_t n_paths)
                                         .ttl = z->ttl,
                                         .version = -1};
     }
+    put_fillers(o, size);
     return size <= o->most;
 }
 
@@ -107,7 +136,7 @@ static int send_ops(struct once *o, bool *again, char **why)
     if (!err) {
         o->im->removed = o->removes;
         for (size_t k = o->removes; k < o->n; k++) o->im->changed += o->ops[k].type == OP_SET_DATA;
-        o->im->created = o->n - o->removes - o->im->changed;
+        o->im->created = o->n - o->removes - o->fillers - o->im->changed;
         return 0;
     }
     /* Another client has created or deleted a znode since the list was read. */
@@ -150,24 +179,53 @@ static int try_once(struct once *o, bool *fits, bool *again, char **why)
     return exit;
 }
 
+/* Raises the counters after the transaction, and gives the closed parents their ACLs. */
+static int raise_counters(struct once *o, char **why)
+{
+    const struct sequences *s = &o->sequences;
+    struct znode_writer *w = writer_new(o->zk, o->most, 0);
+    bool ok = true;
+    for (size_t k = 0; k < s->n && ok; k++) {
+        const struct sequence *q = &s->list[k];
+        ok = writer_put_fillers(w, q);
+        if (ok && q->is_closed) ok = writer_put_acl(w, q->path, vector_trusted(bytes_slice(&q->znode->acl->raw)));
+    }
+    ok = writer_wait(w) && ok;
+
+    int32_t err;
+    bool has_failed = writer_failed(w, &err) != NULL;
+    writer_free(w);
+    if (ok) return 0;
+
+    *why = xasprintf("the znodes were replaced, but the parents of sequential znodes may lack their counters and ACLs "
+                     "(%s); repeat the import",
+                     has_failed ? zk_error_text(err) : "interrupted");
+    return has_failed ? EXIT_FAILED : EXIT_INTERRUPTED;
+}
+
 int replace_at_once(struct import *im, struct zk *zk, const struct znode_file *f, const struct import_rules *rules,
                     bool *fits, char **why)
 {
     struct once o = {.im = im, .zk = zk, .f = f, .most = (size_t)rules->max_buffer / 2};
     struct zk_answer count = {0};
-    *fits = file_fits(im, f, o.most);
-    if (!*fits) return 0;
+    int exit = sequences_plan(&o.sequences, zk, f, im, rules, NULL, why);
+    *fits = !exit && file_fits(im, f, o.most);
+    if (!*fits) {
+        sequences_free(&o.sequences);
+        return exit;
+    }
     zk_all_children_number(zk, "/", zk_answer_take, &count);
     int32_t err = zk_await(zk, &count);
     *fits = err == ZK_OK && (size_t)count.reply.number + f->n <= ONCE_OPS;
     zk_answer_free(&count);
-    int exit = 0;
     bool again = *fits;
     for (int i = 0; i < ONCE_TRIES && again && !interrupted(); i++) {
         free(*why);
         *why = NULL;
         exit = try_once(&o, fits, &again, why);
     }
+    if (!exit && im->created > 0 && o.sequences.n > 0 && !o.fillers) exit = raise_counters(&o, why);
+    sequences_free(&o.sequences);
     return exit;
 }
 
@@ -324,6 +382,7 @@ int replace_state(struct import *im, struct state *made, const struct state *for
             im->changed = 1;
         progress_at(k, f->n);
     }
+    sequences_raise_in(made->tree, f, im);
     bytes_free(&m.txn);
     return 0;
 }

@@ -9,7 +9,8 @@
 #include "launcher/znodes/state.h"
 
 /* Replaces the tree in one transaction. If that is impossible, sets *fits to false and does nothing. Returns an exit
- * code, with *why on failure. After a failure nothing has changed, unless the response was lost. */
+ * code, with *why on failure. After a failure nothing has changed, unless the response was lost or im->created is above
+ * 0. The latter means that the counters of sequences.h needed further transactions, and these failed. */
 int replace_at_once(struct import *im, struct zk *zk, const struct znode_file *f, const struct import_rules *rules,
                     bool *fits, char **why);
 

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/xalloc.h"
+#include "launcher/znodes/sequences.h"
 #include "launcher/znodes/znode_file_private.h"
 #include "tree/versions.h"
 
@@ -48,19 +49,22 @@ static char *read_counter(struct file_counters *c, const char *key, const json_t
     return xasprintf("stat has an unknown field '%s'; use version, cversion, aversion or sequence", key);
 }
 
-void reading_counters(struct znode_file *f, struct file_znode *z, json_t *stat)
+/* Keeps the first error. Takes ownership of the message, which may be NULL. */
+static void note_wrong(struct znode_file *f, const struct file_znode *z, char *wrong)
 {
-    if (!stat || f->wrong_stat) return;
-
-    char *wrong = json_is_object(stat) ? NULL : xstrdup("stat is not an object");
-    for (void *at = json_object_iter(stat); at && !wrong; at = json_object_iter_next(stat, at))
-        wrong = read_counter(&z->counters, json_object_iter_key(at), json_object_iter_value(at));
-    if (!wrong) return;
-
-    char *name = znode_file_name(f, z);
-    f->wrong_stat = xasprintf("%s: %s", name, wrong);
+    char *name = wrong && !f->wrong_stat ? znode_file_name(f, z) : NULL;
+    if (name) f->wrong_stat = xasprintf("%s: %s", name, wrong);
     free(name);
     free(wrong);
+}
+
+void reading_counters(struct znode_file *f, struct file_znode *z, json_t *stat)
+{
+    if (stat && !json_is_object(stat)) note_wrong(f, z, xstrdup("stat is not an object"));
+
+    /* Only --versions rejects a wrong field. Another import still needs the other counters. */
+    for (void *at = json_object_iter(stat); at; at = json_object_iter_next(stat, at))
+        note_wrong(f, z, read_counter(&z->counters, json_object_iter_key(at), json_object_iter_value(at)));
 }
 
 static bool has_counters(const struct file_znode *z)
@@ -86,16 +90,14 @@ static int32_t counter_or(const struct file_counters *c, enum counter which, int
     return c->is_given[which] ? c->values[which] : otherwise;
 }
 
-/* The cversion of a Stat counts the creation and the deletion of each child, modulo 2^32. A znode stores only the
- * number of creations, which is the next sequence number. */
+/* Returns the number of created children, which is the next sequence number. */
 static int32_t sequence_of(const struct file_counters *c, const struct znode *n)
 {
     if (c->is_given[COUNTER_SEQUENCE]) return c->values[COUNTER_SEQUENCE];
     if (!c->is_given[COUNTER_CVERSION]) return znode_cversion(n);
 
     int32_t children = counter_or(c, COUNTER_CHILDREN, (int32_t)znode_child_count(n));
-    uint32_t doubled = (uint32_t)c->values[COUNTER_CVERSION] + (uint32_t)children;
-    return (int32_t)(doubled / 2);
+    return sequence_of_stat(c->values[COUNTER_CVERSION], children);
 }
 
 struct versions_result versions_set(struct state *s, const struct znode_file *f, const struct import *im)
@@ -117,5 +119,6 @@ struct versions_result versions_set(struct state *s, const struct znode_file *f,
             result.sequence = versions.sequence;
         }
     }
+    sequences_raise_in(s->tree, f, im); /* for a root that the file does not contain */
     return result;
 }

@@ -6,6 +6,7 @@
 #include "base/xalloc.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/znodes/import.h"
+#include "launcher/znodes/sequences.h"
 #include "os/clock.h"
 
 /* BATCH_*: maximum size of a multi. FLIGHT_OPS: maximum number of pending operations. */
@@ -15,6 +16,7 @@ enum { BATCH_OPS = 500, BATCH_BYTES = 256 * 1024, FLIGHT_OPS = 4000, LAST_WAIT_M
 struct flight {
     struct list link;
     struct znode_writer *of;
+    bool has_fillers;
     size_t n;
     struct zk_op ops[];
 };
@@ -22,7 +24,9 @@ struct flight {
 struct znode_writer {
     struct zk *zk;
     struct zk_op ops[BATCH_OPS];
+    bool has_fillers; /* the collected operations raise a counter */
     size_t n, bytes, most, total;
+    size_t fillers; /* the number of acknowledged operations of that kind */
     struct list flights;
     size_t under_way;
     struct written done;
@@ -61,6 +65,7 @@ static struct flight *writer_close(struct znode_writer *w, const struct zk_op *o
     struct flight *f = xcalloc(1, sizeof *f + n * sizeof *ops);
     f->of = w;
     f->n = n;
+    f->has_fillers = w->has_fillers;
     memcpy(f->ops, ops, n * sizeof *ops);
     list_append(&w->flights, &f->link);
     w->under_way += n;
@@ -74,14 +79,15 @@ static void land(struct flight *f, int32_t err, size_t bad)
         w->err = err;
         w->failed = f->ops[bad];
     }
-    for (size_t i = 0; i < f->n && err == ZK_OK; i++) {
+    if (f->has_fillers) w->fillers += f->n;
+    for (size_t i = 0; i < f->n && err == ZK_OK && !f->has_fillers; i++) {
         int32_t type = f->ops[i].type;
         if (type == OP_CREATE || type == OP_CREATE_TTL) w->done.created++;
         if (type == OP_SET_DATA) w->done.changed++;
         if (type == OP_DELETE) w->done.removed++;
     }
     w->under_way -= f->n;
-    progress_at(w->done.created + w->done.changed + w->done.removed, w->total);
+    progress_at(w->done.created + w->done.changed + w->done.removed + w->fillers, w->total);
     list_remove(&f->link);
     free(f);
 }
@@ -119,6 +125,23 @@ bool writer_put(struct znode_writer *w, const struct zk_op *op)
     w->ops[w->n++] = *op;
     w->bytes += size;
     return true;
+}
+
+bool writer_put_fillers(struct znode_writer *w, const struct sequence *q)
+{
+    /* A filler is deleted by the multi that creates it, so that no client sees it. */
+    size_t pair_bytes = 2 * (strlen(q->filler) + 64) + (size_t)ACL_WORLD_ALL.raw.len;
+    bool ok = flush(w);
+    w->has_fillers = true;
+    for (size_t i = 0; i < q->missing && ok; i++) {
+        if (w->n + 2 > BATCH_OPS || w->bytes + pair_bytes > w->most) ok = flush(w);
+        w->ops[w->n++] = sequence_create_op(q);
+        w->ops[w->n++] = sequence_delete_op(q);
+        w->bytes += pair_bytes;
+    }
+    ok = flush(w);
+    w->has_fillers = false;
+    return ok;
 }
 
 static void on_acl(void *arg, const struct zk_reply *reply)

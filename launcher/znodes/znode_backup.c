@@ -69,6 +69,21 @@ static json_t *row_of(const struct backup *b, const json_t *value)
     return row;
 }
 
+/* Reads the counters of a zoocreeper backup. Its numbers were decoded as reals. */
+static void take_counters(struct znode_file *f, struct file_znode *z, const json_t *value)
+{
+    static const char *const names[] = {"version", "cversion", "aversion"};
+    json_t *stat = json_object();
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        const json_t *counter = json_object_get(value, names[i]);
+        double number = json_number_value(counter);
+        if (json_is_number(counter) && number >= INT32_MIN && number <= INT32_MAX)
+            json_object_set_new(stat, names[i], json_integer((json_int_t)number));
+    }
+    reading_counters(f, z, stat);
+    json_decref(stat);
+}
+
 enum backup_row backup_take(struct znode_file_reader *r, struct file_znode *z, const json_t *value)
 {
     const struct backup *b = backup_of(value);
@@ -76,6 +91,7 @@ enum backup_row backup_take(struct znode_file_reader *r, struct file_znode *z, c
     if (b && znode_is_made_by_servers(z->path)) return BACKUP_SKIPPED;
     json_t *row = b ? row_of(b, value) : NULL;
     char *wrong = row ? reading_content(r->f, z, row) : NULL;
+    if (b) take_counters(r->f, z, value);
     if (wrong) reading_wrong(r, z, xasprintf("in this backup of %s, %s", b->program, wrong));
     if (!b)
         reading_wrong(

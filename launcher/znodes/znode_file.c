@@ -12,6 +12,8 @@
 #include "base/xalloc.h"
 #include "launcher/system/output_file.h"
 #include "launcher/terminal/progress.h"
+#include "launcher/znodes/masked_acls.h"
+#include "launcher/znodes/sequences.h"
 #include "launcher/znodes/znode_text.h"
 
 struct znode_file_writer {
@@ -20,6 +22,7 @@ struct znode_file_writer {
     const struct state *state;
     bool ephemerals, failed;
     size_t n, left_out, total;
+    struct masked_acls *masked;
     const char *unfit; /* description of a text that is not valid UTF-8, or NULL */
 };
 
@@ -27,6 +30,18 @@ static bool made_by_servers(struct slice path)
 {
     return slice_equal(path, SLICE_OF("/zookeeper")) || slice_equal(path, SLICE_OF("/zookeeper/config")) ||
            slice_equal(path, SLICE_OF("/zookeeper/quota"));
+}
+
+static bool is_plain_root(const struct znode *n)
+{
+    return !n->parent && n->data_len <= 0 && znode_acl_is_open(n);
+}
+
+static bool has_sequential_child(const struct znode *n)
+{
+    const struct znode *child = znode_first_child(n);
+    while (child && !sequence_is_in_name(znode_name(child), znode_cversion(n))) child = child->sibling_next;
+    return child != NULL;
 }
 
 static void write_znode(void *arg, const struct znode *n, int depth)
@@ -37,17 +52,17 @@ static void write_znode(void *arg, const struct znode *n, int depth)
     if (interrupted()) return;
     progress_at(w->n, w->total);
     znode_path(n, &path);
-    bool plain_root = !n->parent && n->data_len <= 0 && znode_acl_is_open(n);
     bool unreadable = state_unreadable(w->state, n); /* the state already has the number of these znodes */
     if (znode_is_ephemeral(n) && !w->ephemerals) {
         w->left_out++;
     } else if (!text_is_utf8(bytes_slice(&path))) {
         w->unfit = "a path";
-    } else if (!unreadable && !plain_root && !made_by_servers(bytes_slice(&path))) {
+    } else if (!unreadable && !is_plain_root(n) && !made_by_servers(bytes_slice(&path))) {
         json_t *row = znode_json(w->tree, n);
         fprintf(w->f, "%s\n", w->n++ ? "," : "");
         json_dumpf(row, w->f, JSON_COMPACT);
         json_decref(row);
+        if (w->masked) masked_acls_note(w->masked, w->tree, n);
     }
     bytes_free(&path);
 }
@@ -61,13 +76,15 @@ static void write_all(struct znode_file_writer *w, const struct state *s, const 
     json_t *name = json_string(from);
     if (name) json_dumpf(name, w->f, JSON_ENCODE_ANY);
     json_decref(name);
+    if (is_plain_root(top) && has_sequential_child(top))
+        fprintf(w->f, ", \"root_sequence\": %" PRId32, znode_cversion(top));
     fprintf(w->f, ", \"time\": %" PRId64 ", \"znodes\": [", (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000);
     znode_walk(top, write_znode, w);
     fprintf(w->f, "\n]}\n");
 }
 
 int znode_file_write(const char *file, const struct state *s, const char *from, const char *path, bool ephemerals,
-                     size_t *n, size_t *left_out, char **why)
+                     size_t *n, size_t *left_out, struct masked_acls *masked, char **why)
 {
     const struct znode *top = tree_find(s->tree, slice_str(path));
     if (!top) {
@@ -79,7 +96,8 @@ int znode_file_write(const char *file, const struct state *s, const char *from, 
         return interrupted() ? EXIT_INTERRUPTED : EXIT_FAILED;
 
     int64_t below = tree_descendants(s->tree, slice_str(path));
-    struct znode_file_writer w = {.f = out.stream, .tree = s->tree, .state = s, .ephemerals = ephemerals};
+    struct znode_file_writer w = {
+        .f = out.stream, .tree = s->tree, .state = s, .ephemerals = ephemerals, .masked = masked};
     w.total = below < 0 ? 0 : (size_t)below + 1;
     if (!isatty(fileno(out.stream))) progress_begin("writing %s", strcmp(file, "-") == 0 ? "znodes" : file);
     write_all(&w, s, top, from);

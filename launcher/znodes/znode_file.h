@@ -6,7 +6,8 @@
  *   {"path": "/bin", "base64": "AAEC", "acl": ["digest:joe:hash=:r"], "kind": "ttl", "ttl": 5000}]}
  *
  * Only path is required. By default, data is null, acl is world:anyone:cdrwa and kind is persistent. `import` ignores
- * owner, and reads the counters in stat only for --versions.
+ * owner. It reads the counters in stat for --versions, and to recognise sequential znodes (sequences.h). If the export
+ * omits a root that has sequential children, the field "root_sequence" beside "znodes" contains the root's counter.
  *
  * `import` also reads what people write by hand: a list of such znodes, an object of paths and data, and a folder of
  * files. docs/reference/import.md describes these forms. Their missing parents are created. */
@@ -19,10 +20,13 @@
 #define ZNODES_FORMAT "pseudo-cluster znodes"
 enum { ZNODES_VERSION = 1 };
 
+struct masked_acls;
+
 /* Exports a znode and its descendants. file may be "-" for standard output. *n is the number of exported znodes,
- * *left_out that of skipped ephemeral znodes. Returns an exit code, with *why on failure. */
+ * *left_out that of skipped ephemeral znodes. masked counts the exported ACLs that are masked, unless it is NULL.
+ * Returns an exit code, with *why on failure. */
 int znode_file_write(const char *file, const struct state *s, const char *from, const char *path, bool ephemerals,
-                     size_t *n, size_t *left_out, char **why);
+                     size_t *n, size_t *left_out, struct masked_acls *masked, char **why);
 
 /* An ACL. Znodes with the same ACL share it. */
 struct file_acl {
@@ -60,6 +64,8 @@ struct znode_file {
     size_t n;
     struct map acls;  /* by hash */
     char *wrong_stat; /* the first error in a field stat, with its znode; or NULL */
+    /* The counter of the root, for a file that does not contain the root; 0 if it is unknown */
+    int32_t root_sequence;
 };
 
 /* Reads a file ("-": standard input) in UTF-8 or UTF-16, or a folder, and checks every znode. Returns -1 on failure;

@@ -433,6 +433,8 @@ int znode_file_parse(struct znode_file *f, const char *file, struct bytes *text,
     r.end = r.at + bytes_waiting(&r.text);
     if (read_fields(&r)) r.why = check_head(&r);
     if (!r.why) r.why = check_all(&r);
+    json_int_t root_sequence = json_integer_value(json_object_get(r.head, "root_sequence"));
+    if (root_sequence > 0 && root_sequence <= INT32_MAX) f->root_sequence = (int32_t)root_sequence;
     free(r.wrong);
     json_decref(r.head);
     bytes_free(&r.text);

@@ -19,6 +19,7 @@
 #include "launcher/terminal/talk.h"
 #include "launcher/tools/data/selection.h"
 #include "launcher/znodes/apache.h"
+#include "launcher/znodes/masked_acls.h"
 #include "launcher/znodes/remote.h"
 #include "launcher/znodes/znode_file.h"
 #include "launcher/znodes/znode_text.h"
@@ -51,25 +52,41 @@ struct export_result {
     const char *file;
     struct hex zxid;
     const char *from;
-    int64_t znodes, ephemerals_left_out, unreadable_left_out;
+    int64_t znodes, ephemerals_left_out, unreadable_left_out, masked_acls;
 };
+
+/* Prints to standard error, because standard output may contain the export or JSON. */
+static void warn_of_masked_acls(const struct masked_acls *masked)
+{
+    struct bytes b = {0};
+    masked_acls_put(&b, masked);
+    talk_warning("export", "%s. No password matches a masked digest; use --auth with the permission ADMIN",
+                 bytes_text(&b));
+    bytes_free(&b);
+}
 
 static int export(const struct globals *g, const struct export_options *opts, const struct state *s,
                   const struct source *from, const char *file)
 {
     char *why = NULL;
     size_t n = state_znodes(s), left_out = 0;
+    struct masked_acls masked = {0};
     interrupt_note();
     if (opts->apache) progress_begin("writing %s", opts->apache);
     int exit = opts->apache ? apache_write(s, opts->apache, &why)
-                            : znode_file_write(file, s, from->name, opts->path, opts->ephemerals, &n, &left_out, &why);
+                            : znode_file_write(file, s, from->name, opts->path, opts->ephemerals, &n, &left_out,
+                                               s->remote ? &masked : NULL, &why);
     progress_end();
     interrupt_release();
+    size_t n_masked = masked.n;
+    if (!exit && n_masked > 0) warn_of_masked_acls(&masked);
+    masked_acls_free(&masked);
     if (exit) return talk_fail(exit, why);
     if (file && strcmp(file, "-") == 0) return EXIT_DONE;
     if (g->json) {
-        json_t *line = OBJECT(export_result, (file, file ? file : opts->apache), (zxid, s->zxid), (from, from->name),
-                              (znodes, n), (ephemerals_left_out, left_out), (unreadable_left_out, s->n_unreadable));
+        json_t *line =
+            OBJECT(export_result, (file, file ? file : opts->apache), (zxid, s->zxid), (from, from->name), (znodes, n),
+                   (ephemerals_left_out, left_out), (unreadable_left_out, s->n_unreadable), (masked_acls, n_masked));
         talk_json(line);
         json_decref(line);
         return EXIT_DONE;

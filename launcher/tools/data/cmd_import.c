@@ -20,6 +20,7 @@
 #include "launcher/terminal/progress.h"
 #include "launcher/tools/data/reset.h"
 #include "launcher/znodes/apache.h"
+#include "launcher/znodes/masked_acls.h"
 #include "launcher/znodes/replace.h"
 #include "launcher/znodes/saves.h"
 #include "launcher/znodes/versions.h"
@@ -45,7 +46,7 @@ struct file_import {
     struct znode_file f;
     struct import_rules rules;
     struct cluster_handle ensemble;
-    bool has_versions, has_restarted;
+    bool has_restarted;
     struct versions_result versions;
 };
 
@@ -76,7 +77,7 @@ static int replace_in_steps(struct file_import *job, struct zk *zk, char **why)
     const struct source *from = sources_newest(&sources, DISK_TO_COPY_TREE, true, why);
     int exit = from ? state_read(&s, from, STATE_NEWEST, why) : EXIT_FAILED;
     interrupt_note();
-    if (!exit) exit = znode_file_write(former, &s, from->name, "/", true, &n, &left_out, why);
+    if (!exit) exit = znode_file_write(former, &s, from->name, "/", true, &n, &left_out, NULL, why);
     if (!exit) {
         progress_begin("importing %s", job->file);
         exit = import_znodes(&job->im, zk, &job->f, &job->rules, why);
@@ -166,7 +167,8 @@ static int import_by_client(struct file_import *job, const char *connect, bool *
         *whole_state = !exit && !fits && !unfit;
         if (unfit) exit = replace_in_steps(job, zk, why);
         free(unfit);
-        if (!exit && !*whole_state) ledger_file_note(job->ensemble.cluster.dir, LEDGER_TREE_REPLACED);
+        bool is_replaced = exit ? fits && job->im.created > 0 : !*whole_state;
+        if (is_replaced) ledger_file_note(job->ensemble.cluster.dir, LEDGER_TREE_REPLACED);
     }
 
     bool was_unreachable = zk_session_id(zk) == 0 && *zk_problem(zk);
@@ -238,7 +240,7 @@ static int install_whole_state(struct file_import *job, bool is_replacing, char 
     struct state *next = is_replacing ? &made : &former;
     if (!exit && is_replacing) exit = replace_state(&job->im, &made, &former, &job->f, &job->rules, why);
     if (!exit && !is_replacing) former.zxid = replace_first_zxid(&former) + 1;
-    if (!exit && job->has_versions) job->versions = versions_set(next, &job->f, &job->im);
+    if (!exit && job->im.versions) job->versions = versions_set(next, &job->f, &job->im);
 
     r.epoch = zxid_epoch(next->zxid);
     if (!exit) exit = install(&r, next, job->file, why);
@@ -321,7 +323,7 @@ static void print_imported(const struct file_import *job)
     if (job->g->json) {
         json_t *line = OBJECT(import_result, (created, im->created), (changed, im->changed), (removed, im->removed),
                               (left_out, im->left_out));
-        if (job->has_versions) FIELD_SET(line, import_result, versions, job->versions.n);
+        if (job->im.versions) FIELD_SET(line, import_result, versions, job->versions.n);
         talk_json(line);
         json_decref(line);
         return;
@@ -336,9 +338,22 @@ static void print_imported(const struct file_import *job)
     if (im->left_out)
         bytes_printf(&b, "; %zu ephemerals left out (--ephemerals imports them as persistent znodes)", im->left_out);
     bytes_u8(&b, '\n');
-    if (job->has_versions) put_versions(&b, &job->versions);
+    if (job->im.versions) put_versions(&b, &job->versions);
     if (job->has_restarted) bytes_printf(&b, RESTARTED, im->mode == IMPORT_REPLACE ? "" : ", except lost-writes");
     talk_print(&b);
+}
+
+static void warn_of_masked_acls(const struct file_import *job)
+{
+    struct masked_acls masked = {0};
+    masked_acls_note_file(&masked, &job->f, job->im.ephemerals);
+    if (masked.n == 0) return;
+
+    struct bytes b = {0};
+    masked_acls_put(&b, &masked);
+    talk_warning("import", "%s. No password matches a masked digest; export the znodes with --auth", bytes_text(&b));
+    bytes_free(&b);
+    masked_acls_free(&masked);
 }
 
 static int import_file(struct file_import *job)
@@ -357,15 +372,16 @@ static int import_file(struct file_import *job)
     exit = import_rules_read(&job->rules, &job->ensemble.cluster, job->auths, job->n_auths, &why);
     if (!exit) exit = check_own_data(job, &why);
     if (!exit) exit = import_rules_check(&job->rules, &job->f, &why);
-    if (!exit && job->has_versions) exit = check_versions(job, &why);
-    if (!exit && job->has_versions) exit = import_with_versions(job, connect, &why);
-    if (!exit && !job->has_versions) exit = import_by_client(job, connect, &whole_state, &why);
+    if (!exit && job->im.versions) exit = check_versions(job, &why);
+    if (!exit && job->im.versions) exit = import_with_versions(job, connect, &why);
+    if (!exit && !job->im.versions) exit = import_by_client(job, connect, &whole_state, &why);
     if (!exit && whole_state) exit = install_whole_state(job, true, &why);
     progress_end();
     if (exit)
         talk_fail(exit, why);
     else
         print_imported(job);
+    if (!exit) warn_of_masked_acls(job);
     json_decref(end);
     import_rules_free(&job->rules);
     cluster_handle_close(&job->ensemble);
@@ -501,7 +517,7 @@ static const struct option_row option_rows[] = {
              "repeated"),
     OPT_FLAG("ephemerals", &given.job.im.ephemerals,
              "copy ephemeral znodes as persistent ones (default: leave them out)"),
-    OPT_FLAG("versions", &given.job.has_versions,
+    OPT_FLAG("versions", &given.job.im.versions,
              "take version, cversion and aversion from the field stat, or the next sequence number from stat.sequence, "
              "to test an overflow. All servers restart"),
     OPT_HEADING("Options for Apache ZooKeeper"),
@@ -528,7 +544,7 @@ static int run_import(const struct command *self, struct globals *g, int argc, c
     if (merge && replace) return command_usage(self, "--merge and --replace cannot be combined");
     if (t->dir && (merge || job->im.ephemerals))
         return command_usage(self, "--apache cannot be combined with --merge or --ephemerals");
-    if (t->dir && job->has_versions) return command_usage(self, "--apache keeps the versions without --versions");
+    if (t->dir && job->im.versions) return command_usage(self, "--apache keeps the versions without --versions");
     if (!t->dir && (t->logs || t->no_logs)) return command_usage(self, "--logs and --no-logs need --apache");
     if (t->logs && t->no_logs) return command_usage(self, "--logs and --no-logs cannot be combined");
     if (argc - optind != (t->dir ? 0 : 1)) return command_usage(self, "either a file or --apache DIR is needed");

@@ -355,6 +355,7 @@ static int run_run(const struct command *self, struct globals *g, int argc, char
     struct cluster_handle ensemble;
     command_doubt_settings(self, &given.topology, given.engine);
     if (!given.engine) engine_warn_of_variable(self->name);
+    given.original.engine = given.engine;
     if (given.original.n) exit = run_twin(&given.original, &given.topology, &given.n, self->name, given.report.quiet);
     if (exit) return exit;
     struct access lent;

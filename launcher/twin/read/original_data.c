@@ -30,6 +30,7 @@ static int read_znodes(struct state *s, struct original_data *d, char **why)
     if (!exit) exit = replace_check(&im, &f, why);
     if (!exit) exit = replace_state(&im, s, &fresh, &f, &rules, why);
     d->left_out = im.left_out;
+    d->is_from_client = true;
     if (!exit) d->name = xstrdup(d->path);
     znode_file_free(&f);
     import_rules_free(&rules);
@@ -338,5 +339,6 @@ int original_data_read(struct state *s, struct original_data *d, char **why)
     int exit = d->hosts ? read_running(s, d, why) : d->original ? read_files(s, d, why) : read_backup(s, d, why);
     if (!exit) d->unreadable = s->n_unreadable;
     if (!exit) end_sessions(s, d);
+    if (!exit && (d->hosts || d->is_from_client)) masked_acls_open(&d->masked, s);
     return exit;
 }

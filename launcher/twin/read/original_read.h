@@ -5,6 +5,7 @@
 #include "client/hosts.h"
 #include "launcher/twin/read/original.h"
 #include "launcher/twin/twin.h"
+#include "launcher/znodes/masked_acls.h"
 #include "launcher/znodes/remote.h"
 #include "launcher/znodes/state.h"
 
@@ -34,6 +35,8 @@ struct original_data {
     /* Result */
     char *name; /* the source of the data; the caller frees it */
     size_t left_out, unreadable;
+    struct masked_acls masked; /* these znodes have got the open ACL; the caller frees it */
+    bool is_from_client;       /* a client may have read the znodes, so their ACLs may be masked */
 };
 
 /* Reads the latest state. It has no sessions. Returns an exit code, with *why on failure. */

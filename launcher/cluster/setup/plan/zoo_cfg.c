@@ -222,7 +222,7 @@ void conf_put_servers(struct bytes *b, const struct cluster *c, size_t at)
         if (election) m.election_port = election;
         m.observer |= i == at && begins_as_observer(c, &m);
         bytes_printf(b, "server.%d=", m.id);
-        conf_put_server(b, &m, reconfigures);
+        conf_put_server(b, &m, reconfigures || (c->topology.client_port_ids & topology_id_bit(m.id)));
         bytes_u8(b, '\n');
     }
     put_groups(b, c);

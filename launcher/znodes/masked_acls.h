@@ -1,0 +1,24 @@
+/* Masked ACLs. A server shows each digest as "USER:x" to a client without the permission ADMIN. No password matches
+ * such an entry, so a copy of the ACL locks out the owner of the znode. */
+#ifndef LAUNCHER_MASKED_ACLS_H
+#define LAUNCHER_MASKED_ACLS_H
+
+#include "launcher/znodes/znode_file.h"
+
+/* Zero-initialised is valid and empty. */
+struct masked_acls {
+    size_t n;   /* the number of znodes with a masked ACL */
+    char *path; /* the first of them, or NULL */
+};
+
+/* Counts a znode if its ACL is masked. */
+void masked_acls_note(struct masked_acls *m, const struct tree *t, const struct znode *n);
+/* Counts the znodes of a file. ephemerals: the ephemeral ones are included. */
+void masked_acls_note_file(struct masked_acls *m, const struct znode_file *f, bool ephemerals);
+/* Counts the znodes of a state, and gives them the open ACL. */
+void masked_acls_open(struct masked_acls *m, struct state *s);
+/* Appends "2 ACLs are masked, such as that of /app". */
+void masked_acls_put(struct bytes *b, const struct masked_acls *m);
+void masked_acls_free(struct masked_acls *m);
+
+#endif
