@@ -72,6 +72,8 @@ enum usage_flag {
     USAGE_SILENT = 32,   /* the client has sent no ping and no request on this connection */
     USAGE_CAPPED = 64,   /* the client has requested a longer session timeout than it has got */
 
+    USAGE_ON_PERSISTENT = 1, /* USAGE_WATCH: its znode exists, has no TTL and no owner, and is no empty container */
+
     USAGE_LOCAL = 32, /* USAGE_SESSION: it exists only on this server */
 
     /* For USAGE_EPHEMERAL: the result of znode_sequence(). An item from a four-letter word has neither flag. */

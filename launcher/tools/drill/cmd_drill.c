@@ -13,7 +13,7 @@
 #include "launcher/tools/drill/lanes.h"
 #include "launcher/twin/run_twin.h"
 
-enum { SHORT_TICK_MS = 500, WITHIN_MS = 30000, JOBS_MOST = 64, HELP_COLUMN = 20 };
+enum { SHORT_TICK_MS = 500, WITHIN_MS = 30000, JOBS_MOST = 64, HELP_COLUMN = 22 };
 
 static struct drill_options given = {.again = {.omitted = " only skip jobs report tap junit ", .selects_first = true},
                                      .instances = 1,
@@ -21,26 +21,11 @@ static struct drill_options given = {.again = {.omitted = " only skip jobs repor
                                      .within_ms = WITHIN_MS,
                                      .service.timeout_ms = READY_WITHIN_MS};
 static long servers;
-static unsigned only, skipped;
 static struct twin_source original;
 
 static char *take_faults(const struct option_row *row, const char *value)
 {
-    char *copy = xstrdup(value), *rest = copy, *why = NULL;
-    for (char *name; !why && (name = strsep(&rest, ","));) {
-        const struct drill_fault *fault = drill_fault_named(name);
-        if (fault) {
-            *(unsigned *)row->to |= 1U << (fault - drill_faults);
-            continue;
-        }
-
-        struct bytes b = {0};
-        bytes_printf(&b, "--%s: there is no fault '%s'. The faults are", row->name, name);
-        for (size_t i = 0; i < DRILL_FAULTS; i++) bytes_printf(&b, "%s %s", i ? "," : "", drill_faults[i].name);
-        why = bytes_text(&b);
-    }
-    free(copy);
-    return why;
+    return drill_plan_take_names(row->to, row->name, value);
 }
 
 static char *take_pattern(const struct option_row *row, const char *value)
@@ -58,8 +43,10 @@ static const struct option_row option_rows[] = {
              "run this shell command on each new ensemble, before the service starts"),
     OPT_TEXT("load", "COMMAND", &given.load,
              "run this shell command in a loop for each instance, with its variables, to make the service work"),
-    OPT_LIST("only", "FAULTS", take_faults, &only, "inject only the faults in this comma-separated list"),
-    OPT_LIST("skip", "FAULTS", take_faults, &skipped, "omit the faults in this comma-separated list"),
+    OPT_LIST(
+        "only", "FAULTS", take_faults, &given.only,
+        "try only the faults or trials in this comma-separated list, such as 'outage,frozen:2,request-lost:get /a'"),
+    OPT_LIST("skip", "FAULTS", take_faults, &given.skipped, "omit the faults or trials in this comma-separated list"),
     OPT_LIST("ignore", "PATTERN", take_pattern, NULL,
              "leave the paths that match PATTERN out of the routine, such as a watch that is set on demand. * matches "
              "any text; can be repeated"),
@@ -89,12 +76,13 @@ static char *find_conflict(const struct globals *g)
     if (given.reports.tap && g->json) conflict = "--tap and --json both use the standard output; remove one of them";
     if (given.jobs > 1 && (t->first_port || t->port_base > 0))
         conflict = "-j runs several ensembles, which cannot share fixed ports; remove -j, or --port and --ports";
-    if (!given.chosen) conflict = "--only and --skip leave no fault";
     if (given.load && !given.load[strspn(given.load, " \t\n")])
         conflict = "--load needs a command, but its value is empty";
     if (given.load && given.instances == INSTANCES_MOST) conflict = "--load allows at most 31 instances";
     if (!*given.service.spec.argv) conflict = "a command is missing, for example: drill -- python3 worker.py";
-    return conflict ? xstrdup(conflict) : service_options_problem(&given.service);
+
+    char *why = conflict ? xstrdup(conflict) : drill_plan_problem(&given);
+    return why ? why : service_options_problem(&given.service);
 }
 
 /* Completes the options of the ensemble. Returns 0, or an exit code after printing the error. */
@@ -125,7 +113,6 @@ static int run_drill(const struct command *self, struct globals *g, int argc, ch
     if (!again_parse(&given.again, self, g, argc, argv, &exit)) return exit;
     given.globals = g;
     given.service.spec.argv = argv + optind;
-    given.chosen = (only ? only : (1U << DRILL_FAULTS) - 1) & ~skipped;
 
     char *why = find_conflict(g);
     exit = why ? command_usage(self, "%s", why) : report_options_check(&given.reports);
@@ -166,8 +153,8 @@ const struct command cmd_drill = {
     .options = option_rows,
     .notes = "Examples\n"
              "  pseudo-cluster drill -- python3 worker.py\n"
-             "  pseudo-cluster drill -j 10 --instances 2 --restart -- ./start.sh\n"
-             "  pseudo-cluster drill --load 'curl localhost:$PORT' --check ./check.sh -- ./start.sh\n"
+             "  pseudo-cluster drill -j 16 --instances 2 --restart -- ./start.sh\n"
+             "  pseudo-cluster drill --load ./load.sh --check ./check.sh -- ./start.sh\n"
              "\n"
              "Exit codes: 0 no fault has failed, 1 a fault has failed, or a report was not written, 2 usage, 4 the "
              "service fails or ends without a fault, or each fault was omitted, 125 an ensemble did not start or has "

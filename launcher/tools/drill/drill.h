@@ -17,7 +17,7 @@ struct drill_options {
     const char *setup;   /* a shell command, or NULL */
     const char *load;    /* a shell command, or NULL */
     json_t *ignored;     /* the patterns of --ignore, or NULL */
-    unsigned chosen;     /* a bit for each selected fault of drill_faults.h */
+    json_t *only, *skipped; /* the names of --only and of --skip (drill_plan.h), or NULL */
     bool has_short_tick; /* the user has not chosen the tick */
 
     bool keep;
@@ -40,9 +40,9 @@ struct drill_routine_line {
 #define DRILL_FAILED   "failed"
 #define DRILL_OMITTED  "omitted"
 
-/* The result of a fault. */
+/* The result of a trial. */
 struct drill_result_line {
-    const char *fault, *result, *summary;
+    const char *fault, *trial, *result, *summary;
     int64_t instance, took_us, back_us;
     json_t *dropped; /* struct drill_difference */
 
@@ -60,7 +60,9 @@ struct drill_difference {
 /* The lines that are not printed. */
 struct drill_private_line {
     const char *waiting; /* the step that the lane has begun */
-    bool is_idle;        /* the lane waits for the index of its next fault, a size_t */
+    json_t *plan;        /* the trials for its routine */
+    bool replaces_plan;  /* that routine is more complete than the first one */
+    bool is_idle;        /* the lane waits for the name of its next trial, TRIAL_NAME_SIZE bytes */
     const char *keeps;   /* a folder that --keep keeps */
     const char *problem; /* why the lane has stopped, with `exit`; "" if it has printed the reason */
     int64_t exit;

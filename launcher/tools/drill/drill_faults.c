@@ -5,17 +5,26 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text/typed.h"
 #include "base/xalloc.h"
+#include "launcher/cluster/faults/common/at_request.h"
 #include "launcher/protocol/outcome.h"
 #include "launcher/protocol/services.h"
 #include "launcher/system/text.h"
+#include "launcher/tools/drill/drill_plan.h"
 #include "launcher/tools/drill/stand_in.h"
+#include "launcher/tools/drill/znode_changes.h"
 #include "os/clock.h"
 
 enum {
     WITHOUT_SESSION_US = 5 * US_PER_S, /* the duration of a long fault if no session can expire */
-    BEYOND_TIMEOUT_US = 1 * US_PER_S,  /* an outage lasts this much longer than the session timeout */
-    TAKEOVER_US = 500 * US_PER_MS,     /* after an expiry, for another instance to react before the fault ends */
+    BEYOND_TIMEOUT_US = 1 * US_PER_S,  /* a session has expired at this time after its timeout */
+    GIVING_UP_US = 2 * US_PER_S,       /* for a client to give up its session before an outage ends */
+    TAKEOVER_US = 4 * US_PER_S,        /* after an expiry, for a successor to begin before the fault ends */
+    HANDOVER_WITHIN_US = 4 * US_PER_S,
+    REQUEST_WITHIN_US = 8 * US_PER_S,
+    NEW_SESSION_WITHIN_US = 6 * US_PER_S, /* in addition to the session timeout */
+    REFUSED_US = 1 * US_PER_S,            /* after a lost request or reply, for other instances to proceed */
     EXPIRY_LATE_US = 20 * US_PER_S, /* a session that outlasts its timeout by this time is not affected by the fault */
     AFTER_ATTEMPT_US = 3 * US_PER_S,
     POLL_MS = 200
@@ -100,23 +109,39 @@ static void kill_first_server(struct strike *s)
     free(target);
 }
 
-static void kill_all_servers(struct strike *s)
+/* Since 3.9.3, Apache's Java client gives up its session after 4/3 of the timeout. before: the start of the story. */
+static void hold_outage(struct strike *s, const char *before)
 {
     if (!testbed_run(s->testbed, "kill all")) return;
 
-    int64_t began_us = clock_us();
-    hold_fault_until(
-        s, began_us + (count_lasting(s->sampler) ? s->sampler->timeout_us + BEYOND_TIMEOUT_US : WITHOUT_SESSION_US));
-    set_timed_story(s, xstrdup("All servers were down for"), began_us);
+    int64_t began_us = clock_us(), lasts_us = (s->sampler->timeout_us * 4 / 3) + GIVING_UP_US;
+    hold_fault_until(s, began_us + (count_lasting(s->sampler) ? lasts_us : WITHOUT_SESSION_US));
+    set_timed_story(s, xasprintf("%sAll servers were down for", before), began_us);
     testbed_run(s->testbed, "start all");
+}
+
+static void kill_all_servers(struct strike *s)
+{
+    hold_outage(s, "");
+}
+
+static void move_servers(struct strike *s)
+{
+    testbed_run(s->testbed, "restart all --rolling --new-address");
+    s->story = xstrdup("The servers were restarted one by one, each with a new address for its name.");
 }
 
 /* --- connections and sessions --- */
 
+static const char *lacks_session(const struct sampler *o)
+{
+    return count_lasting(o) == 0 ? "the service has no session that lasts" : NULL;
+}
+
 static void expire_sessions(struct strike *s)
 {
-    if (count_lasting(s->sampler) == 0) {
-        s->omitted = xstrdup("the service has no session that lasts");
+    if (lacks_session(s->sampler)) {
+        s->omitted = xstrdup(lacks_session(s->sampler));
         return;
     }
 
@@ -128,10 +153,114 @@ static void expire_sessions(struct strike *s)
     s->story = xstrdup("Each session of the service was expired.");
 }
 
+/* --- one request --- */
+
+/* A request or reply that is to be lost. */
+struct loss {
+    struct strike *strike;
+    const char *verb;
+    struct exact_request aim;
+    int64_t session; /* 0: any of the service */
+    int64_t within_us;
+    void (*cause)(struct loss *l); /* it is called once when the fault is armed, and makes the request come; or NULL */
+    struct usage_list watches;     /* for that function */
+};
+
+/* The first event of the command shows that the supervisor has armed the servers. */
+static void cause_request(void *loss, const json_t *event)
+{
+    struct loss *l = loss;
+    void (*cause)(struct loss *) = l->cause;
+    (void)event;
+    l->cause = NULL;
+    if (cause) cause(l);
+}
+
+/* Arms the fault, and waits. Returns the affected session, whose connection the caller breaks, or 0 if the request has
+ * not come. */
+static int64_t lose_any(struct loss *l)
+{
+    struct testbed *t = l->strike->testbed;
+    json_t *request = OBJECT(armed_request, (cmd, l->verb), (target, "all"), (timeout_ms, l->within_us / US_PER_MS));
+    if (l->session) FIELD_SET(request, armed_request, session, l->session);
+    FIELDS_SET(request, exact_request, (kinds, l->aim.kinds), (of_new_session, l->aim.of_new_session),
+               (needs_success, l->aim.needs_success), (stalls, true));
+
+    /* The cause needs the handle of the testbed meanwhile. */
+    struct cluster_handle waiting;
+    cluster_handle_locate(&waiting, &t->globals);
+    json_t *end = cluster_handle_request(&waiting, request, &(struct event_listener){cause_request, NULL, l});
+    cluster_handle_close(&waiting);
+
+    int64_t exit = FIELD_OR(end, result_line, exit, EXIT_FAILED), session = 0;
+    const char *affected = json_string_value(json_array_get(FIELD(end, result_line, sessions), 0));
+    if (affected) parse_session(affected, &session);
+    if (exit != EXIT_DONE && exit != EXIT_TIMEOUT)
+        testbed_fail(
+            t, EXIT_NO_ENSEMBLE,
+            xasprintf("`%s` has failed: %s", l->verb, FIELD_OR(end, result_line, error, "the ensemble has stopped")));
+    json_decref(end);
+    return session;
+}
+
+/* Does the same, but arms the fault again if it has affected --load. */
+static int64_t lose(struct loss *l)
+{
+    struct sampler *o = l->strike->sampler;
+    for (int64_t until_us = clock_us() + l->within_us; l->within_us >= US_PER_MS;
+         l->within_us = until_us - clock_us()) {
+        int64_t session = lose_any(l);
+        if (!session || !o->testbed->options->load) return session;
+
+        o->is_hurried = true;
+        sampler_look(o);
+        o->is_hurried = false;
+        if (!sampler_is_of_load(o, session)) return session;
+    }
+    return 0;
+}
+
+/* Loses a request of the trial's kind, or the reply to it. */
+static void lose_kind(struct strike *s, bool loses_reply)
+{
+    const char *kind = s->trial->aim;
+    int64_t session = lose(&(struct loss){s,
+                                          loses_reply ? "drop-reply" : "drop-request",
+                                          {kind, .needs_success = loses_reply},
+                                          .within_us = REQUEST_WITHIN_US});
+    if (!session) {
+        s->omitted = xasprintf("no such request has %s within 8 s", loses_reply ? "succeeded" : "come");
+        return;
+    }
+
+    /* The session can have ended meanwhile. */
+    json_decref(testbed_request(s->testbed, "drop-clients --refuse --session 0x%" PRIx64, (uint64_t)session));
+    hold_fault_until(s, clock_us() + REFUSED_US);
+    testbed_run(s->testbed, "heal");
+    s->instance = sampler_instance_of(s->sampler, session);
+    s->story = xasprintf("The connection broke %s `%s`, and its client could not reconnect for 1 s.",
+                         loses_reply ? "instead of the reply to a successful" : "before the server executed", kind);
+}
+
+static const char *lacks_kind(const struct sampler *o)
+{
+    (void)o;
+    return "the routine has no kind of request twice";
+}
+
+static void lose_request(struct strike *s)
+{
+    lose_kind(s, false);
+}
+
 static void lose_reply(struct strike *s)
 {
     if (s->sampler->has_other_servers) {
         s->omitted = xstrdup("only zkserver can lose a reply");
+        return;
+    }
+    if (*s->trial->aim) {
+        lose_kind(s, true);
         return;
     }
 
@@ -146,6 +275,86 @@ static void lose_reply(struct strike *s)
 
     testbed_run(s->testbed, "drop-clients all");
     s->story = xstrdup("No regular write could lose its reply, so the connections were reset.");
+}
+
+static void expire_when_armed(struct loss *l)
+{
+    expire_sessions(l->strike);
+}
+
+static void interrupt_recovery(struct strike *s)
+{
+    int64_t session = lose(&(struct loss){s,
+                                          "drop-request",
+                                          {"", .of_new_session = true},
+                                          .within_us = s->sampler->timeout_us + NEW_SESSION_WITHIN_US,
+                                          .cause = expire_when_armed});
+    if (s->omitted || s->testbed->problem) return;
+
+    free(s->story);
+    s->story = NULL;
+    hold_outage(s, session ? "Each session was expired, and the first request of a new session was lost. "
+                           : "Each session was expired, and no new session sent a request. ");
+}
+
+/* --- watches --- */
+
+#define NO_WATCH "the service has no watch that a write can fire without harm"
+
+static const char *lacks_watch(const struct sampler *o)
+{
+    struct usage_list watches = watches_to_fire(o, NULL);
+    bool has_watch = watches.n > 0;
+    usage_list_free(&watches);
+    return has_watch ? NULL : NO_WATCH;
+}
+
+static void fire_watches(struct loss *l)
+{
+    struct strike *s = l->strike;
+    watches_fire(s->testbed, &l->watches);
+    if (l->watches.n == 0)
+        s->omitted = xstrdup("the watched znodes refuse a write");
+    else
+        s->story =
+            xasprintf("Writes that changed no data fired %zu watch%s.", l->watches.n, l->watches.n > 1 ? "es" : "");
+}
+
+static void change_znodes(struct strike *s)
+{
+    struct loss l = {s, .watches = watches_to_fire(s->sampler, NULL)};
+    fire_watches(&l);
+    watches_await_reads(s->sampler, &l.watches, 0, s->routine);
+    usage_list_free(&l.watches);
+}
+
+static void lose_read(struct strike *s)
+{
+    const char *pattern = s->trial->aim;
+    struct loss l = {s, "drop-request", .within_us = REQUEST_WITHIN_US, .cause = fire_watches,
+                     .watches = watches_to_fire(s->sampler, pattern)};
+    if (l.watches.n == 0) {
+        s->omitted = xstrdup(*pattern ? "the service has no such watch that a write can fire without harm" : NO_WATCH);
+        return;
+    }
+
+    /* All watchers read at once, so several servers would each lose a read. */
+    char *reads = xasprintf("get %s\nexists %s\nlist %s", pattern, pattern, pattern);
+    l.aim.kinds = reads;
+    l.session = l.watches.items[0].session;
+    if (lose(&l) && !s->omitted) {
+        json_decref(testbed_request(s->testbed, "drop-clients --session 0x%" PRIx64, (uint64_t)l.session));
+        watches_await_reads(s->sampler, &l.watches, l.session, s->routine);
+        s->instance = sampler_instance_of(s->sampler, l.session);
+        free(s->story);
+        s->story = xasprintf("A write that changed no data fired the watch on %s. The connection broke before the "
+                             "server executed the next read of that path.",
+                             pattern);
+    } else if (!s->omitted) {
+        s->omitted = xstrdup("the service has not read the path within 8 s after the event");
+    }
+    usage_list_free(&l.watches);
+    free(reads);
 }
 
 /* --- one instance --- */
@@ -181,7 +390,8 @@ static bool has_expired(const struct sampler *o, const struct expiry *e)
     return n_live < e->n && o->at_us > e->began_us + o->timeout_us + BEYOND_TIMEOUT_US;
 }
 
-static void await_expiry(struct strike *s, const struct expiry *e)
+/* Returns at a further time after the expiry. */
+static void await_expiry(struct strike *s, const struct expiry *e, int64_t further_us)
 {
     int64_t until_us = e->began_us + s->sampler->timeout_us + EXPIRY_LATE_US;
     while (!has_expired(s->sampler, e) && clock_us() < until_us && sampler_look(s->sampler)) excuse_exits(s);
@@ -189,7 +399,33 @@ static void await_expiry(struct strike *s, const struct expiry *e)
     /* If the sessions are unknown, the instance may have none. */
     if (e->are_known && !has_expired(s->sampler, e))
         s->omitted = xasprintf("a session of instance %d did not expire", s->instance);
-    hold_fault_until(s, e->n > 0 ? clock_us() + TAKEOVER_US : e->began_us + WITHOUT_SESSION_US);
+    hold_fault_until(s, e->n > 0 ? clock_us() + further_us : e->began_us + WITHOUT_SESSION_US);
+}
+
+/* If a lock changes hands, waits for a new owner, and returns in the middle of its turn. Its instance is then struck.
+ */
+static void await_turn(struct strike *s)
+{
+    struct sampler *o = s->sampler;
+    int64_t began_us = clock_us();
+    if (!handovers_have_occurred(&o->handovers, began_us - ROUTINE_US)) return;
+
+    /* The samples can be a second old, so a handover at the first look has no exact time. */
+    o->is_hurried = true;
+    int64_t after_us = sampler_look(o) ? o->at_us : 0;
+    while (after_us && sampler_look(o)) {
+        const struct lock_turn turn = handovers_next_turn(&o->handovers, after_us);
+        int owner = turn.session ? sampler_instance_of(o, turn.session) : 0;
+        bool may_be_struck = s->trial->instance
+                                 ? owner == s->trial->instance
+                                 : owner && !drill_plan_spares(s->testbed->options, s->trial->fault, owner);
+        if (may_be_struck && o->at_us >= turn.due_us) {
+            s->instance = owner;
+            break;
+        }
+        if (o->at_us > began_us + ((may_be_struck ? 2 : 1) * (int64_t)HANDOVER_WITHIN_US)) break;
+    }
+    o->is_hurried = false;
 }
 
 static bool try_cut(struct strike *s, char *client)
@@ -219,6 +455,8 @@ static bool cut_processes(struct strike *s)
 
 static void cut_instance(struct strike *s)
 {
+    await_turn(s);
+
     /* A fault for all clients includes the processes that connect later, and needs no knowledge of them. */
     bool cuts_all = s->testbed->options->instances == 1 || count_lasting(s->sampler) == 0;
     if (cuts_all && !testbed_run(s->testbed, "drop-clients all --cut")) return;
@@ -232,22 +470,23 @@ static void cut_instance(struct strike *s)
     struct expiry e = expiry_begin(s);
     bool is_hidden = cuts_all && s->sampler->has_other_servers && e.n > 0;
     if (is_hidden)
-        hold_fault_until(s, e.began_us + (s->sampler->timeout_us * 3 / 2) + BEYOND_TIMEOUT_US);
+        hold_fault_until(s, e.began_us + (s->sampler->timeout_us * 3 / 2) + TAKEOVER_US);
     else
-        await_expiry(s, &e);
+        await_expiry(s, &e, TAKEOVER_US);
 
     char *who = cuts_all ? xstrdup("The service") : xasprintf("Instance %d", s->instance);
     set_timed_story(s, xasprintf("%s reached no server for", who), e.began_us);
-    if (testbed_run(s->testbed, "heal") && is_hidden) await_expiry(s, &e);
+    if (testbed_run(s->testbed, "heal") && is_hidden) await_expiry(s, &e, 0);
     free(who);
     free(e.sessions);
 }
 
 static void freeze_instance(struct strike *s)
 {
+    await_turn(s);
     testbed_order(s->testbed, "pause", s->instance);
     struct expiry e = expiry_begin(s);
-    await_expiry(s, &e);
+    await_expiry(s, &e, TAKEOVER_US);
     testbed_order(s->testbed, "resume", s->instance);
     set_timed_story(s, xasprintf("Instance %d was paused for", s->instance), e.began_us);
     free(e.sessions);
@@ -261,21 +500,33 @@ static void restart_instance(struct strike *s)
     s->story = xasprintf("Instance %d was killed, and started again at once.", s->instance);
 }
 
-static bool is_instance_alive(struct strike *s)
+/* Returns the keeper process of the instance, or 0 if the instance has ended. */
+static pid_t find_live_keeper(struct strike *s)
 {
     json_t *end = cluster_handle_status(&s->testbed->ensemble);
     char *name = xasprintf(INSTANCE_NAME, s->instance);
     const json_t *service = service_find(cluster_status_in(end).services, name);
     bool is_alive = service && service_state_is_alive(service_state_of(service));
+    pid_t keeper = is_alive ? (pid_t)FIELD(service, status_service, keeper) : 0;
     free(name);
     json_decref(end);
-    return is_alive;
+    return keeper;
+}
+
+/* Stops the instance, and expires the sessions that it has left, because `quick-restart` tries those. */
+static void stop_instance(struct strike *s)
+{
+    struct expiry e = expiry_begin(s);
+    testbed_order(s->testbed, "stop", s->instance);
+    for (size_t i = 0; i < e.n && e.are_known; i++)
+        json_decref(testbed_request(s->testbed, "expire 0x%" PRIx64, (uint64_t)e.sessions[i]));
+    free(e.sessions);
 }
 
 static void start_without_quorum(struct strike *s)
 {
     const struct drill_options *options = s->testbed->options;
-    testbed_order(s->testbed, "stop", s->instance);
+    stop_instance(s);
     if (!testbed_run(s->testbed, "kill all")) return;
 
     struct stand_in stand_in;
@@ -286,8 +537,9 @@ static void start_without_quorum(struct strike *s)
 
     testbed_order(s->testbed, "start", s->instance);
     int64_t began_us = clock_us(), until_us = began_us + (options->within_ms * US_PER_MS);
-    for (bool has_tried = false; clock_us() < until_us && is_instance_alive(s); excuse_exits(s)) {
-        if (!stand_in_serve(&stand_in, POLL_MS) || has_tried) continue;
+    bool has_tried = false;
+    for (pid_t keeper; clock_us() < until_us && (keeper = find_live_keeper(s)); excuse_exits(s)) {
+        if (!stand_in_serve(&stand_in, keeper, POLL_MS) || has_tried) continue;
         has_tried = true;
         until_us = clock_us() + AFTER_ATTEMPT_US;
     }
@@ -299,54 +551,112 @@ static void start_without_quorum(struct strike *s)
     testbed_run(s->testbed, "start all");
 }
 
+static void start_without_name(struct strike *s)
+{
+    kill_first_server(s);
+    if (s->omitted || !testbed_run(s->testbed, "drop-name down")) return;
+
+    stop_instance(s);
+    testbed_order(s->testbed, "start", s->instance);
+    char *story =
+        xasprintf("%s Its name did not resolve. Instance %d was then stopped and started.", s->story, s->instance);
+    free(s->story);
+    s->story = story;
+}
+
 /* --- the table --- */
 
+/* The last two can end a watch that a cache sets on demand, which the other faults would then not test. */
 const struct drill_fault drill_faults[DRILL_FAULTS] = {
     {"leader-dies", "leader dies", "the leader is killed", STRIKES_SERVERS, kill_leader, CAUSE_NOT_CAUGHT,
-     CAUSE_SLOW_RECONNECT},
+     .after_absence = CAUSE_SLOW_RECONNECT},
     {"session-expired", "session expired", "each session of the service expires", STRIKES_SERVERS, expire_sessions,
-     CAUSE_LOST_SESSION, CAUSE_NO_NEW_SESSION},
+     CAUSE_LOST_SESSION, .after_absence = CAUSE_NO_NEW_SESSION},
     {"quick-restart", "quick restart", "an instance is killed, and starts again while its old session lives",
-     STRIKES_PROCESS, restart_instance, CAUSE_OLD_EPHEMERAL, CAUSE_OLD_EPHEMERAL},
+     STRIKES_PROCESS, restart_instance, CAUSE_OLD_EPHEMERAL, CAUSE_OLD_EPHEMERAL, .needs_real_timeout = true},
     {"rolling-restart", "rolling restart", "the servers restart one by one", STRIKES_SERVERS, restart_servers,
-     CAUSE_NOT_CAUGHT, CAUSE_SLOW_RECONNECT},
-    {"reply-lost", "reply lost", "the reply to a write is lost. Without regular writes, the connections are reset",
-     STRIKES_SERVERS, lose_reply, CAUSE_NOT_CAUGHT, CAUSE_SLOW_RECONNECT},
+     CAUSE_NOT_CAUGHT, .after_absence = CAUSE_SLOW_RECONNECT},
+    {"reply-lost", "reply lost",
+     "the reply to a successful write is lost, once for each kind. Without writes, the connections are reset",
+     STRIKES_SERVERS, lose_reply, CAUSE_NOT_CAUGHT, CAUSE_SLOW_RECONNECT, .aims = AIMS_AT_WRITE},
+    {"request-lost", "request lost", "a request is lost, once for each kind", STRIKES_SERVERS, lose_request,
+     CAUSE_NOT_CAUGHT, CAUSE_SLOW_RECONNECT, .aims = AIMS_AT_REQUEST, .find_obstacle = lacks_kind},
     {"server-down", "server down", "the first server of the connect string stays down", STRIKES_SERVERS,
-     kill_first_server, CAUSE_NOT_CAUGHT, CAUSE_NONE},
-    {"outage", "outage", "all servers are down for longer than the session timeout", STRIKES_SERVERS, kill_all_servers,
-     CAUSE_GAVE_UP, CAUSE_GAVE_UP},
-    {"cut-off", "cut off", "an instance reaches no server until its session has expired", STRIKES_INSTANCE,
-     cut_instance, CAUSE_GAVE_UP, CAUSE_NO_NEW_SESSION},
-    {"frozen", "frozen", "an instance is paused until its session has expired", STRIKES_INSTANCE, freeze_instance,
-     CAUSE_LOST_SESSION, CAUSE_NO_NEW_SESSION},
+     kill_first_server, CAUSE_NOT_CAUGHT, .after_absence = CAUSE_NONE},
+    {"outage", "outage", "all servers are down for 4/3 of the session timeout plus 2 s", STRIKES_SERVERS,
+     kill_all_servers, CAUSE_GAVE_UP, .after_absence = CAUSE_GAVE_UP},
+    {"cut-off", "cut off", "an instance reaches no server until 4 s after its session has expired", STRIKES_INSTANCE,
+     cut_instance, CAUSE_GAVE_UP, .after_absence = CAUSE_NO_NEW_SESSION},
+    {"frozen", "frozen", "an instance is paused until 4 s after its session has expired", STRIKES_INSTANCE,
+     freeze_instance, CAUSE_LOST_SESSION, .after_absence = CAUSE_NO_NEW_SESSION},
     {"start-in-outage", "start in outage",
      "an instance is stopped, and starts without a quorum, which returns 3 s after its first attempt to connect",
-     STRIKES_PROCESS, start_without_quorum, CAUSE_GAVE_UP, CAUSE_GAVE_UP},
+     STRIKES_PROCESS, start_without_quorum, CAUSE_GAVE_UP, .after_absence = CAUSE_GAVE_UP},
+    {"second-outage", "second outage",
+     "the sessions expire, and an outage begins at the first request of a new session", STRIKES_SERVERS,
+     interrupt_recovery,
+     .remedy = "A fault can also interrupt the recovery. Repeat each step that restores a session until it succeeds, "
+               "without a limit of attempts, or exit so that the process is restarted.",
+     .find_obstacle = lacks_session, .needs_survived = "session-expired", .doubles_within = true},
+    {"new-addresses", "new addresses", "with --hostnames: each server restarts with a new address", STRIKES_SERVERS,
+     move_servers,
+     .remedy = "Pass the names of the servers to the client, and resolve them before each attempt to connect. "
+               "go-zookeeper 1.0.4 resolves them only once, so it needs a HostProvider of your own.",
+     .needs_hostnames = true},
+    {"start-without-name", "start without name",
+     "with --hostnames: an instance starts while the first server is down and its name does not resolve",
+     STRIKES_PROCESS, start_without_name,
+     .remedy = "Use the other servers if one name does not resolve. `Connect` of go-zookeeper 1.0.4 fails instead, so "
+               "it needs a HostProvider of your own.",
+     .needs_hostnames = true},
+    {"znode-changes", "znode changes", "each watch on a persistent znode fires, although no data change",
+     STRIKES_SERVERS, change_znodes,
+     .remedy = "A watch fires only once, and the data can be the same. Set it again with the read after each event.",
+     .find_obstacle = lacks_watch},
+    {"read-lost", "read lost", "a watch fires and the next read is lost, once for each watched path", STRIKES_SERVERS,
+     lose_read,
+     .remedy = "A watch that has fired is not restored by a reconnect. Repeat the read that sets it again until that "
+               "read succeeds.",
+     .aims = AIMS_AT_WATCH, .find_obstacle = lacks_watch},
 };
 
-const struct drill_fault *drill_fault_named(const char *name)
-{
-    for (size_t i = 0; i < DRILL_FAULTS; i++)
-        if (strcmp(drill_faults[i].name, name) == 0) return &drill_faults[i];
-    return NULL;
-}
-
-/* Returns the instance that leads, or else the first one with a session. */
+/* Returns the instance that leads, or else the first one with a session. Returns 0 if --skip spares all. */
 static int choose_instance(const struct strike *s)
 {
-    if (s->routine->leader) return s->routine->leader;
+    int best = 0, best_rank = 0;
+    for (int instance = 1; instance <= s->testbed->options->instances; instance++) {
+        int rank = 1;
+        for (size_t i = 0; i < s->sampler->n_connected; i++)
+            if (s->sampler->connected[i].instance == instance) rank = 2;
+        if (instance == s->routine->leader) rank = 3;
 
-    int first = 0;
-    for (size_t i = 0; i < s->sampler->n_connected; i++) {
-        int instance = s->sampler->connected[i].instance;
-        if (instance && (!first || instance < first)) first = instance;
+        if (rank <= best_rank || drill_plan_spares(s->testbed->options, s->trial->fault, instance)) continue;
+        best = instance;
+        best_rank = rank;
     }
-    return first ? first : 1;
+    return best;
 }
 
-void drill_fault_inject(const struct drill_fault *fault, struct strike *s)
+static const char *find_obstacle(const struct strike *s)
 {
-    if (fault->strikes != STRIKES_SERVERS) s->instance = choose_instance(s);
-    fault->inject(s);
+    const struct drill_fault *fault = s->trial->fault;
+    if (fault->strikes != STRIKES_SERVERS && !s->instance) return "--skip spares each instance";
+    if (fault->needs_hostnames && !s->testbed->options->ensemble.topology.hostnames) return "it needs --hostnames";
+    if (!fault->find_obstacle) return NULL;
+
+    if (s->sampler->has_other_servers) return "only zkserver reports and loses single requests";
+    if (s->sampler->lacks_requests) return "the servers cannot count all requests";
+    return *s->trial->aim ? NULL : fault->find_obstacle(s->sampler);
+}
+
+void drill_fault_inject(struct strike *s)
+{
+    const struct drill_trial *trial = s->trial;
+    if (trial->fault->strikes != STRIKES_SERVERS) s->instance = trial->instance ? trial->instance : choose_instance(s);
+
+    const char *obstacle = find_obstacle(s);
+    if (obstacle)
+        s->omitted = xstrdup(obstacle);
+    else
+        trial->fault->inject(s);
 }

@@ -5,13 +5,22 @@
 #include "launcher/history/requests/client_cause.h"
 #include "launcher/tools/drill/sampler.h"
 
-enum { DRILL_FAULTS = 10 };
+enum { DRILL_FAULTS = 16 };
+
+/* A fault with its aim; see drill_plan.h. The texts are borrowed. */
+struct drill_trial {
+    const struct drill_fault *fault;
+    const char *name; /* "reply-lost:set /orders" */
+    const char *aim;  /* the part after the colon, or "" */
+    int instance;     /* the one that the name selects, or 0 */
+};
 
 /* One injection of a fault. */
 struct strike {
     struct testbed *testbed;
     struct sampler *sampler; /* its last look is the last one of the routine */
-    const struct routine *routine;
+    struct routine *routine; /* a fault removes the watches that need not return */
+    const struct drill_trial *trial;
     int instance; /* the one that the fault strikes, or 0 */
 
     /* The results. */
@@ -38,14 +47,23 @@ struct drill_fault {
     /* These select the remedy if the service exits, or if it does not reconnect. CAUSE_NONE: it uses only one server.
      */
     enum client_cause after_exit, after_absence;
+    const char *remedy; /* it replaces these, and that of anything else that the service lacks; or NULL */
+
+    /* The fault has a trial for each such kind of request, or for each watched pattern. */
+    enum { AIMS_NOWHERE, AIMS_AT_WRITE, AIMS_AT_REQUEST, AIMS_AT_WATCH } aims;
+
+    /* Returns why the last look shows no occasion for a trial without an aim, or NULL. A fault with this function needs
+     * the servers' counts of requests. */
+    const char *(*find_obstacle)(const struct sampler *s);
+    const char *needs_survived; /* the name of a fault whose failure would only be repeated, or NULL */
+    bool needs_hostnames;
+    bool needs_real_timeout; /* the short tick must not shorten a session */
+    bool doubles_within;
 };
 
 extern const struct drill_fault drill_faults[DRILL_FAULTS];
 
-/* Returns the fault with this name, or NULL. */
-const struct drill_fault *drill_fault_named(const char *name);
-
-/* Chooses the instance, and injects the fault. */
-void drill_fault_inject(const struct drill_fault *fault, struct strike *s);
+/* Chooses the instance, and injects the fault of s->trial. */
+void drill_fault_inject(struct strike *s);
 
 #endif

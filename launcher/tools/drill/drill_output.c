@@ -29,9 +29,22 @@ static bool has_result(const json_t *line, const char *result)
     return strcmp(FIELD(line, drill_result_line, result), result) == 0;
 }
 
-static bool is_chosen(const struct drill_output *o, size_t fault)
+static const char *name_at(const struct drill_output *o, size_t index)
 {
-    return o->options->chosen & 1U << fault;
+    return FIELD(json_array_get(o->plan, index), planned_trial, trial);
+}
+
+/* Returns o->n if the plan has no such trial. */
+static size_t index_of(const struct drill_output *o, const char *name)
+{
+    size_t i = 0;
+    while (i < o->n && strcmp(name_at(o, i), name) != 0) i++;
+    return i;
+}
+
+static const char *title_of(const json_t *result)
+{
+    return drill_trial_title(FIELD(result, drill_result_line, trial));
 }
 
 /* With --tap, the standard output belongs to that format. Frees the text. */
@@ -58,11 +71,14 @@ static void put_routine(struct bytes *b, const json_t *routine)
     }
 }
 
-static void put_row(struct bytes *b, const struct drill_fault *fault, const json_t *result)
+static void put_row(struct bytes *b, const json_t *result)
 {
     const char *word = has_result(result, DRILL_SURVIVED) ? "ok" : "skip";
-    bytes_printf(b, "%-6s%-18s", has_result(result, DRILL_FAILED) ? "FAIL" : word, fault->title);
-    wrap_in_column(b, FIELD(result, drill_result_line, summary), SUMMARY_COLUMN, width_of_output());
+    const char *summary = FIELD(result, drill_result_line, summary);
+    size_t before = b->len;
+    bytes_printf(b, "%-6s%-16s  ", has_result(result, DRILL_FAILED) ? "FAIL" : word, title_of(result));
+    if (b->len - before > SUMMARY_COLUMN && width_of_output()) bytes_printf(b, "\n%*s", SUMMARY_COLUMN, "");
+    wrap_in_column(b, summary, SUMMARY_COLUMN, width_of_output());
 
     /* The folder is kept before the run without a fault has decided. */
     if (FIELD_HAS(result, drill_result_line, kept) && !has_result(result, DRILL_FAILED))
@@ -72,9 +88,9 @@ static void put_row(struct bytes *b, const struct drill_fault *fault, const json
 static void put_remaining_time(struct bytes *b, struct drill_output *o)
 {
     int64_t n_done = 0, n_left = 0, took_us = 0;
-    for (size_t i = 0; i < DRILL_FAULTS; i++) {
+    for (size_t i = 0; i < o->n; i++) {
         n_done += o->results[i] != NULL;
-        n_left += is_chosen(o, i) && !o->results[i];
+        n_left += !o->results[i];
         took_us += FIELD(o->results[i], drill_result_line, took_us);
     }
 
@@ -87,27 +103,66 @@ static void put_remaining_time(struct bytes *b, struct drill_output *o)
                  n_done + n_left < 16 ? n_done + n_left : 16);
 }
 
+static void take_result(struct drill_output *o, size_t index, json_t *line)
+{
+    struct bytes text = {0};
+    o->results[index] = json_incref(line);
+    put_row(&text, line);
+    put_remaining_time(&text, o);
+    if (o->options->globals->json) talk_json(line);
+    print_text(o, &text);
+}
+
+void drill_output_plan(struct drill_output *o, const json_t *plan, size_t n_begun)
+{
+    if (!o->plan) o->plan = json_array();
+    while (o->n > n_begun) json_array_remove(o->plan, --o->n);
+    for (size_t i = 0; i < json_array_size(plan); i++) {
+        json_t *trial = json_array_get(plan, i);
+        if (index_of(o, FIELD(trial, planned_trial, trial)) == o->n) json_array_append(o->plan, trial);
+        o->n = json_array_size(o->plan);
+    }
+
+    /* The result after the last one is that of a trial that the plan lacks. */
+    o->results = (json_t **)xrealloc((void *)o->results, (o->n + 1) * sizeof(json_t *));
+    for (size_t i = n_begun; i <= o->n; i++) o->results[i] = NULL;
+}
+
+bool drill_output_omit(struct drill_output *o, size_t index)
+{
+    const struct drill_trial trial = drill_trial_named(name_at(o, index));
+    const char *needed = trial.fault->needs_survived;
+    const char *planned = FIELD(json_array_get(o->plan, index), planned_trial, omitted);
+    bool would_repeat = needed && has_result(o->results[index_of(o, needed)], DRILL_FAILED);
+    if (!*planned && !would_repeat) return false;
+
+    char *why = would_repeat ? xasprintf("%s has failed", needed) : xstrdup(planned);
+    json_t *line = OBJECT(drill_result_line, (fault, trial.fault->name), (trial, trial.name), (result, DRILL_OMITTED),
+                          (summary, why), (instance, NULL_UNLESS(false, 0)), (took_us, 0),
+                          (back_us, NULL_UNLESS(false, 0)), (dropped, json_array()));
+    take_result(o, index, line);
+    json_decref(line);
+    free(why);
+    return true;
+}
+
 void drill_output_take(struct drill_output *o, json_t *line)
 {
-    const struct drill_fault *fault = drill_fault_named(FIELD(line, drill_result_line, fault));
+    /* With -j, the failure that omits a trial can arrive while that trial runs. */
+    size_t index = index_of(o, FIELD(line, drill_result_line, trial));
+    if (index < o->n && !drill_output_omit(o, index)) take_result(o, index, line);
 
     /* Each lane reports its first routine, and one that it has learned again. */
     bool is_newer =
         FIELD(line, drill_routine_line, is_relearned) && !FIELD(o->routine, drill_routine_line, is_relearned);
-    if (!fault && o->routine && !is_newer) return;
+    if (index < o->n || (o->routine && !is_newer)) return;
 
     struct bytes text = {0};
-    if (fault) {
-        o->results[fault - drill_faults] = json_incref(line);
-        put_row(&text, fault, line);
-        put_remaining_time(&text, o);
-    } else {
-        if (o->routine) bytes_printf(&text, "note: the service had not finished its start. The fault is repeated\n");
-        json_decref(o->routine);
-        o->routine = json_incref(line);
-        put_routine(&text, line);
-        bytes_printf(&text, "\n");
-    }
+    if (o->routine) bytes_printf(&text, "note: the service had not finished its start. The fault is repeated\n");
+    json_decref(o->routine);
+    o->routine = json_incref(line);
+    put_routine(&text, line);
+    bytes_printf(&text, "\n");
     if (o->options->globals->json) talk_json(line);
     print_text(o, &text);
 }
@@ -122,7 +177,7 @@ void drill_output_stop(struct drill_output *o, int exit, const char *problem)
 void drill_output_name_folder(struct drill_output *o, const char *folder)
 {
     if (!o->problem) return;
-    for (size_t i = 0; i < DRILL_FAULTS; i++)
+    for (size_t i = 0; i < o->n; i++)
         if (strcmp(FIELD(o->results[i], drill_result_line, kept), folder) == 0) return;
 
     char *problem = xasprintf("%s\nThe folder was kept: %s", o->problem, folder);
@@ -153,9 +208,9 @@ static void put_repetition(struct bytes *b, const json_t *result)
     bytes_printf(b, "  again: %s\n", FIELD(result, drill_result_line, again));
 }
 
-static void put_failure(struct bytes *b, const struct drill_fault *fault, const json_t *result)
+static void put_failure(struct bytes *b, const json_t *result)
 {
-    bytes_printf(b, "%s: %s\n", fault->title, FIELD(result, drill_result_line, headline));
+    bytes_printf(b, "%s: %s\n", title_of(result), FIELD(result, drill_result_line, headline));
     put_indented(b, FIELD(result, drill_result_line, evidence));
     put_indented(b, FIELD(result, drill_result_line, remedy));
     put_repetition(b, result);
@@ -169,16 +224,16 @@ static bool have_same_finding(const json_t *a, const json_t *b)
 /* Explains each finding once, with the first fault that has it. */
 static void put_failures(struct bytes *b, const struct drill_output *o)
 {
-    for (size_t i = 0; i < DRILL_FAULTS; i++) {
+    for (size_t i = 0; i < o->n; i++) {
         bool is_explained = !has_result(o->results[i], DRILL_FAILED);
         for (size_t k = 0; k < i; k++) is_explained |= have_same_finding(o->results[k], o->results[i]);
         if (is_explained) continue;
 
         bytes_printf(b, "\n");
-        put_failure(b, &drill_faults[i], o->results[i]);
-        for (size_t k = i + 1; k < DRILL_FAULTS; k++) {
+        put_failure(b, o->results[i]);
+        for (size_t k = i + 1; k < o->n; k++) {
             if (!have_same_finding(o->results[k], o->results[i])) continue;
-            bytes_printf(b, "  %s has the same finding.\n", drill_faults[k].title);
+            bytes_printf(b, "  %s has the same finding.\n", title_of(o->results[k]));
             put_repetition(b, o->results[k]);
         }
     }
@@ -186,9 +241,8 @@ static void put_failures(struct bytes *b, const struct drill_output *o)
 
 static struct drill_end_line count_results(const struct drill_output *o)
 {
-    struct drill_end_line counts = {0};
-    for (size_t i = 0; i < DRILL_FAULTS; i++) {
-        counts.faults += is_chosen(o, i);
+    struct drill_end_line counts = {.faults = (int64_t)o->n};
+    for (size_t i = 0; i < o->n; i++) {
         counts.survived += has_result(o->results[i], DRILL_SURVIVED);
         counts.failed += has_result(o->results[i], DRILL_FAILED);
         counts.omitted += has_result(o->results[i], DRILL_OMITTED);
@@ -219,29 +273,31 @@ static void note_report(struct drill_output *o, char *why)
 /* Writes TAP and JUnit XML. A problem is a further test, so that no reader takes the rest for a success. */
 static void write_tests(struct drill_output *o)
 {
-    struct scenario_test tests[DRILL_FAULTS + 1];
-    struct bytes details[DRILL_FAULTS] = {0};
+    struct scenario_test *tests = xcalloc(o->n + 1, sizeof *tests);
+    struct bytes *details = xcalloc(o->n + 1, sizeof *details);
     size_t n = 0;
-    for (size_t i = 0; i < DRILL_FAULTS; i++) {
+    for (size_t i = 0; i < o->n; i++) {
         const json_t *result = o->results[i];
-        const char *summary = FIELD_OR(result, drill_result_line, summary, NOT_TRIED);
+        const char *untried = FIELD_OR(json_array_get(o->plan, i), planned_trial, omitted, NOT_TRIED);
+        const char *summary = FIELD_OR(result, drill_result_line, summary, untried);
         bool has_failed = has_result(result, DRILL_FAILED),
              is_skipped = !has_failed && !has_result(result, DRILL_SURVIVED);
-        if (has_failed) put_failure(&details[i], &drill_faults[i], result);
-        if (is_chosen(o, i))
-            tests[n++] = (struct scenario_test){.name = drill_faults[i].name,
-                                                .passed = !has_failed,
-                                                .why = summary,
-                                                .took_us = FIELD(result, drill_result_line, took_us),
-                                                .details = bytes_text(&details[i]),
-                                                .skipped = is_skipped ? summary : NULL};
+        if (has_failed) put_failure(&details[i], result);
+        tests[n++] = (struct scenario_test){.name = name_at(o, i),
+                                            .passed = !has_failed,
+                                            .why = summary,
+                                            .took_us = FIELD(result, drill_result_line, took_us),
+                                            .details = bytes_text(&details[i]),
+                                            .skipped = is_skipped ? summary : NULL};
     }
     if (o->problem)
         tests[n++] = (struct scenario_test){.name = "drill", .why = *o->problem ? o->problem : "no ensemble started"};
 
     int64_t took_us = clock_us() - o->options->globals->started_us;
     note_report(o, report_write_tests(&o->options->reports, "drill", o->options->ensemble.engine, took_us, tests, n));
-    for (size_t i = 0; i < DRILL_FAULTS; i++) bytes_free(&details[i]);
+    for (size_t i = 0; i < o->n; i++) bytes_free(&details[i]);
+    free(details);
+    free(tests);
 }
 
 /* The field `explored` of a report, and an element of its `results`. */
@@ -255,9 +311,9 @@ struct drill_page_row {
     int64_t finding;
 };
 
-static json_t *failure_verdict(const struct drill_fault *fault, const json_t *result)
+static json_t *failure_verdict(const json_t *result)
 {
-    char *headline = xasprintf("%s: %s", fault->title, FIELD(result, drill_result_line, headline));
+    char *headline = xasprintf("%s: %s", title_of(result), FIELD(result, drill_result_line, headline));
     json_t *verdict =
         report_verdict_json(&(struct report_verdict){.headline = headline,
                                                      .details = FIELD(result, drill_result_line, evidence),
@@ -271,15 +327,14 @@ static json_t *failure_verdict(const struct drill_fault *fault, const json_t *re
 static void write_page(struct drill_output *o, const char *sum, bool is_good)
 {
     json_t *findings = json_array(), *rows = json_array();
-    for (size_t i = 0; i < DRILL_FAULTS; i++) {
+    for (size_t i = 0; i < o->n; i++) {
         const json_t *result = o->results[i];
         bool has_failed = has_result(result, DRILL_FAILED);
-        if (has_failed) json_array_append_new(findings, failure_verdict(&drill_faults[i], result));
-        if (!is_chosen(o, i)) continue;
+        if (has_failed) json_array_append_new(findings, failure_verdict(result));
 
         char *text = xasprintf("%s: %s", FIELD_OR(result, drill_result_line, result, DRILL_OMITTED),
                                FIELD_OR(result, drill_result_line, summary, NOT_TRIED));
-        json_array_append_new(rows, OBJECT(drill_page_row, (name, drill_faults[i].title), (result, text),
+        json_array_append_new(rows, OBJECT(drill_page_row, (name, drill_trial_title(name_at(o, i))), (result, text),
                                            (finding, has_failed ? json_array_size(findings) : 0)));
         free(text);
     }
@@ -325,7 +380,9 @@ int drill_output_end(struct drill_output *o)
     if (o->options->globals->json) talk_json(end);
     if (FIELD_HAS(end, result_line, error)) talk_end(json_incref(end));
 
-    for (size_t i = 0; i < DRILL_FAULTS; i++) json_decref(o->results[i]);
+    for (size_t i = 0; i < o->n; i++) json_decref(o->results[i]);
+    free((void *)o->results);
+    json_decref(o->plan);
     json_decref(o->routine);
     free(o->problem);
     free(sum);

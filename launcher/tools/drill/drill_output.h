@@ -2,13 +2,15 @@
 #ifndef LAUNCHER_DRILL_OUTPUT_H
 #define LAUNCHER_DRILL_OUTPUT_H
 
-#include "launcher/tools/drill/drill_faults.h"
+#include "launcher/tools/drill/drill_plan.h"
 
 /* The caller sets `options`, and the rest is zero. */
 struct drill_output {
     const struct drill_options *options;
-    json_t *routine;               /* a struct drill_routine_line, or NULL */
-    json_t *results[DRILL_FAULTS]; /* a struct drill_result_line for each fault that has one */
+    json_t *routine;  /* a struct drill_routine_line, or NULL */
+    json_t *plan;     /* see drill_plan_new() */
+    json_t **results; /* a struct drill_result_line for each trial of the plan, or NULL while it has none */
+    size_t n;
 
     bool has_named_jobs; /* the note about the remaining time has been printed */
 
@@ -17,6 +19,11 @@ struct drill_output {
     char *problem;
 };
 
+/* Replaces the trials after the first n_begun ones by the others of this plan. */
+void drill_output_plan(struct drill_output *o, const json_t *plan, size_t n_begun);
+/* Returns true if the trial with this index is omitted, because the plan or an earlier failure says so. It has then
+ * printed and stored that result. */
+bool drill_output_omit(struct drill_output *o, size_t index);
 /* Prints and stores the line of a routine or a result. */
 void drill_output_take(struct drill_output *o, json_t *line);
 /* Stores the first problem, and copies its text. */

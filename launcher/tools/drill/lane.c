@@ -7,6 +7,7 @@
 #include "base/xalloc.h"
 #include "launcher/system/exits.h"
 #include "launcher/testing/services/service_block.h"
+#include "launcher/tools/drill/drill_plan.h"
 #include "launcher/tools/drill/result_line.h"
 #include "os/clock.h"
 #include "os/files/folder.h"
@@ -16,7 +17,8 @@ enum {
     RECOVERY_PATIENCE_US = ROUTINE_US,
 
     GAP_MOST_US = 1 * US_PER_S, /* between two samples of a routine */
-    BLOCKS_MOST = 3
+    BLOCKS_MOST = 3,
+    SHORT_TICK_TIMEOUT_US = 10 * US_PER_S
 };
 
 struct lane {
@@ -24,7 +26,7 @@ struct lane {
     struct sampler sampler;
     struct routine routine;             /* the last calm seconds of the open testbed */
     const struct drill_fault *previous; /* the last fault on the open testbed, or NULL */
-    struct bytes earlier;               /* the names of all faults on it, each before a comma */
+    struct bytes earlier;               /* the names of all trials on it, each before a comma */
     bool has_started;                   /* the service has started once */
     struct calm_run calm;               /* the last run without a fault */
     int64_t start_age_us;               /* the age at which such a run has finished a slow start, or 0 */
@@ -58,6 +60,13 @@ static void explain_refusal(struct lane *l, bool is_at_start)
         add_advice(t, "Several instances run at once, so each needs its own ports from $PORT, and its data in $TMPDIR");
 }
 
+static void report_routine(const struct lane *l, bool is_relearned)
+{
+    worker_report(routine_line_new(&l->sampler, &l->routine, is_relearned));
+    json_t *plan = drill_plan_new(l->testbed.options, &l->sampler, &l->routine);
+    worker_report(OBJECT(drill_private_line, (plan, plan), (replaces_plan, is_relearned)));
+}
+
 /* Starts the service on a fresh ensemble, and learns its routine. Returns false after testbed_fail(). */
 static bool open_lane(struct lane *l)
 {
@@ -71,7 +80,7 @@ static bool open_lane(struct lane *l)
     trial_judgement_free(&calm);
     if (l->testbed.problem) return false;
 
-    if (!l->has_started) worker_report(routine_line_new(&l->sampler, &l->routine, false));
+    if (!l->has_started) report_routine(l, false);
     l->has_started = true;
     return true;
 }
@@ -91,6 +100,7 @@ static char *close_lane(struct lane *l, bool has_failed)
 static void recover(struct lane *l, const struct drill_fault *fault, struct trial_judgement *j)
 {
     testbed_report_step("%s: waiting until all is calm", fault->title);
+    if (fault->needs_hostnames && !testbed_run(&l->testbed, "heal")) return;
     json_t *end = cluster_handle_status(&l->testbed.ensemble);
     const struct cluster_status status = cluster_status_in(end);
     bool is_one_down = false;
@@ -154,25 +164,26 @@ static bool confirm(struct lane *l, struct trial_record *record, struct trial_ju
         trial_judgement_free(&calm);
     }
 
-    if (start_age_us && open_lane(l)) worker_report(routine_line_new(&l->sampler, &l->routine, true));
+    if (start_age_us && open_lane(l)) report_routine(l, true);
     return start_age_us && !l->testbed.problem;
 }
 
 /* Returns true if the fault has no result, because it has struck before the service had finished its start. */
-static bool try_fault(struct lane *l, const struct drill_fault *fault)
+static bool try_fault(struct lane *l, const struct drill_trial *trial)
 {
+    const struct drill_fault *fault = trial->fault;
     if (!l->testbed.is_open && !open_lane(l)) return false;
     if (!services_reset_restarts(&l->testbed.ensemble, NULL)) {
         testbed_fail(&l->testbed, EXIT_NO_ENSEMBLE, xstrdup("the keeper process of an instance does not respond"));
         return false;
     }
 
-    testbed_report_step("%s: %s", fault->title, fault->help);
+    testbed_report_step("%s: %s", drill_trial_title(trial->name), fault->help);
     int64_t began_us = clock_us();
     struct routine before = l->routine;
     l->routine = (struct routine){0};
-    struct strike strike = {.testbed = &l->testbed, .sampler = &l->sampler, .routine = &before};
-    drill_fault_inject(fault, &strike);
+    struct strike strike = {.testbed = &l->testbed, .sampler = &l->sampler, .routine = &before, .trial = trial};
+    drill_fault_inject(&strike);
 
     struct trial_judgement j = {0};
     if (!l->testbed.problem && !strike.omitted) j = trial_judge(&l->sampler, fault, &before);
@@ -182,7 +193,7 @@ static bool try_fault(struct lane *l, const struct drill_fault *fault)
     const struct drill_fault *previous = l->previous;
     char *earlier = xstrdup(bytes_text(&l->earlier));
     if (strike.story) l->previous = fault;
-    if (strike.story) bytes_printf(&l->earlier, "%s,", fault->name);
+    if (strike.story) bytes_printf(&l->earlier, "%s,", trial->name);
     if (j.kind != JUDGED_BACK) testbed_check_servers(&l->testbed, NULL);
 
     /* A failure leaves the service in an unknown state, so the next fault gets a fresh one. */
@@ -215,15 +226,44 @@ static bool try_fault(struct lane *l, const struct drill_fault *fault)
     return is_repeated;
 }
 
+/* Tries a fault on an ensemble that grants the session timeouts of Apache ZooKeeper's default tick. */
+static void try_with_real_timeout(struct lane *l, const struct drill_trial *trial)
+{
+    free(close_lane(l, false));
+    struct setting_map *settings = &l->testbed.options->ensemble.topology.settings, usual = *settings;
+    *settings = (struct setting_map){0};
+    setting_map_merge(settings, &usual);
+    setting_map_set(settings, "maxSessionTimeout", "40000", ORIGIN_OPTION, NULL);
+
+    if (try_fault(l, trial)) try_fault(l, trial);
+    free(close_lane(l, l->testbed.problem != NULL));
+    if (l->testbed.problem) return; /* an ensemble that has not started has freed the settings */
+    setting_map_free(settings);
+    *settings = usual;
+}
+
 void lane_run(void *options)
 {
     struct lane l = {.testbed.options = options};
     l.sampler.testbed = &l.testbed;
+    struct drill_options *o = options;
+    open_lane(&l);
+
+    /* Apache ZooKeeper does not report the timeout that a client has requested. */
+    bool may_be_shortened = l.sampler.has_other_servers && l.sampler.timeout_us == SHORT_TICK_TIMEOUT_US;
+    bool is_shortened = o->has_short_tick && (l.sampler.is_shortened || may_be_shortened);
+    const long within_ms = o->within_ms;
     while (!l.testbed.problem) {
-        size_t index;
+        char name[TRIAL_NAME_SIZE];
         worker_report(OBJECT(drill_private_line, (is_idle, true)));
-        if (!worker_receive(&index, sizeof index)) break;
-        if (try_fault(&l, &drill_faults[index])) try_fault(&l, &drill_faults[index]);
+        if (!worker_receive(name, sizeof name)) break;
+
+        const struct drill_trial trial = drill_trial_named(name);
+        o->within_ms = trial.fault->doubles_within ? 2 * within_ms : within_ms;
+        if (trial.fault->needs_real_timeout && is_shortened)
+            try_with_real_timeout(&l, &trial);
+        else if (try_fault(&l, &trial))
+            try_fault(&l, &trial);
     }
 
     if (l.testbed.problem) testbed_check_servers(&l.testbed, NULL);

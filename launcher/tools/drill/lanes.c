@@ -1,6 +1,7 @@
-/* Passes the faults to the lanes, takes their lines, and shows their progress. */
+/* Passes the trials to the lanes, takes their lines, and shows their progress. */
 #include "launcher/tools/drill/lanes.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/text/typed.h"
@@ -17,22 +18,34 @@ struct lanes {
     struct drill_output *output;
     struct worker_pool pool;
     char *steps[WORKERS_MOST]; /* for which each lane waits, or NULL */
-    size_t next;               /* the index of the first fault that no lane has received */
+    size_t next;               /* the index of the first trial that no lane has received */
+    bool has_plan;             /* a lane has sent it */
     json_t *kept;              /* the folders that --keep has kept */
 };
 
 static void assign(struct lanes *lanes, const struct worker *lane)
 {
-    size_t fault = lanes->next;
-    while (fault < DRILL_FAULTS && !(lanes->options->chosen & 1U << fault)) fault++;
-    lanes->next = fault + 1;
-    if (fault >= DRILL_FAULTS || !worker_send(lane, &fault, sizeof fault)) worker_dismiss(lane);
+    struct drill_output *output = lanes->output;
+    progress_hide();
+    while (lanes->next < output->n && drill_output_omit(output, lanes->next)) lanes->next++;
+    if (lanes->next == output->n) {
+        worker_dismiss(lane);
+        return;
+    }
+
+    char name[TRIAL_NAME_SIZE] = "";
+    snprintf(name, sizeof name, "%s", FIELD(json_array_get(output->plan, lanes->next++), planned_trial, trial));
+    worker_send(lane, name, sizeof name);
 }
 
 static void take_line(void *arg, size_t lane, json_t *line)
 {
     struct lanes *lanes = arg;
-    if (FIELD(line, drill_private_line, is_idle)) {
+    if (FIELD_HAS(line, drill_private_line, plan)) {
+        if (!lanes->has_plan || FIELD(line, drill_private_line, replaces_plan))
+            drill_output_plan(lanes->output, FIELD(line, drill_private_line, plan), lanes->next);
+        lanes->has_plan = true;
+    } else if (FIELD(line, drill_private_line, is_idle)) {
         assign(lanes, &lanes->pool.all[lane]);
     } else if (FIELD_HAS(line, drill_private_line, waiting)) {
         free(lanes->steps[lane]);
@@ -76,19 +89,28 @@ static void show_progress(const struct lanes *lanes)
         progress_show("%.0f s  %s", took_s, step);
 }
 
+static void add_lanes(struct lanes *lanes, size_t n_trials)
+{
+    const struct worker_spec lane = {.run = lane_run, .arg = lanes->options, .reports_errors = true};
+    while (!lanes->output->problem && lanes->pool.n < n_trials && lanes->pool.n < (size_t)lanes->options->jobs) {
+        char *why = NULL;
+        if (!pool_add(&lanes->pool, &lane, &why)) drill_output_stop(lanes->output, EXIT_NO_ENSEMBLE, why);
+        free(why);
+    }
+}
+
 void lanes_run(struct drill_options *options, struct drill_output *output)
 {
     struct lanes lanes = {options, output, {take_line, take_exit, .arg = &lanes}, .kept = json_array()};
     const volatile sig_atomic_t *interrupts = interrupts_catch();
 
-    char *why = NULL;
-    const struct worker_spec lane = {.run = lane_run, .arg = options, .reports_errors = true};
-    for (size_t i = 0; i < DRILL_FAULTS && !why && lanes.pool.n < (size_t)options->jobs; i++)
-        if (options->chosen & 1U << i) pool_add(&lanes.pool, &lane, &why);
-    if (why) drill_output_stop(output, EXIT_NO_ENSEMBLE, why);
-    free(why);
-
+    /* Only the first routine shows the number of trials. */
+    json_t *usual = drill_plan_new(options, NULL, NULL);
+    drill_output_plan(output, usual, 0);
+    json_decref(usual);
+    add_lanes(&lanes, drill_plan_estimate(options));
     do {
+        if (lanes.has_plan) add_lanes(&lanes, output->n);
         if (*interrupts)
             drill_output_stop(output, EXIT_INTERRUPTED, "interrupted; the remaining faults were not tried");
         if (output->problem) pool_kill(&lanes.pool);

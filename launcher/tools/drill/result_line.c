@@ -116,6 +116,8 @@ static void put_summary(struct bytes *b, const struct trial_record *r)
     if (n_others) bytes_printf(b, ", and %zu more difference%s", n_others, plural(n_others));
 }
 
+#define LOST_DELETE "request-lost:delete "
+
 /* A mistake of the service: what it does wrong, and what to change. */
 struct diagnosis {
     const char *headline, *remedy;
@@ -184,12 +186,14 @@ static int32_t rejection_in(const char *output)
     return found;
 }
 
-static struct diagnosis diagnose(const struct drill_fault *fault, const struct trial_judgement *j)
+static struct diagnosis diagnose(const struct drill_trial *trial, const struct trial_judgement *j)
 {
+    const struct drill_fault *fault = trial->fault;
     if (j->kind == JUDGED_EXITED && rejection_in(j->output))
         return (struct diagnosis){"the service exits", remedy_for_error(fault, rejection_in(j->output))};
     if (j->kind == JUDGED_EXITED)
-        return (struct diagnosis){"the service exits", client_causes[fault->after_exit].remedy};
+        return (struct diagnosis){"the service exits",
+                                  fault->remedy ? fault->remedy : client_causes[fault->after_exit].remedy};
     if (j->kind == JUDGED_HUNG) return hang;
     if (j->kind == JUDGED_CHECK)
         return (struct diagnosis){"the check of the service fails",
@@ -197,6 +201,12 @@ static struct diagnosis diagnose(const struct drill_fault *fault, const struct t
 
     struct diagnosis found = {"the service does not reconnect", NULL};
     if (j->kind == JUDGED_ROUTINE) found = diagnose_routine(fault, &j->differences.all[0]);
+
+    const struct routine_difference *first = j->kind == JUDGED_ROUTINE ? j->differences.all : NULL;
+    bool is_lack = !first || (!first->error && first->found <= first->expected);
+    if (fault->remedy && is_lack) found.remedy = fault->remedy;
+    if (first && strncmp(trial->name, LOST_DELETE, strlen(LOST_DELETE)) == 0)
+        found.remedy = client_causes[CAUSE_KEPT_LOCK].remedy;
 
     /* A client without its credentials cannot restore anything else. */
     for (size_t i = 0; i < j->differences.n; i++)
@@ -276,7 +286,7 @@ static char *name_finding(const struct trial_judgement *j, const char *headline,
 
 static void add_failure(json_t *line, const struct trial_record *r)
 {
-    const struct diagnosis diagnosis = diagnose(r->fault, r->judgement);
+    const struct diagnosis diagnosis = diagnose(r->strike->trial, r->judgement);
     struct bytes evidence = {0}, remedy = {0}, before = {0}, after = {0};
     put_evidence(&evidence, r);
     bytes_printf(&remedy, "%s", diagnosis.remedy);
@@ -284,7 +294,11 @@ static void add_failure(json_t *line, const struct trial_record *r)
     routine_put_lines(&before, r->before);
     routine_put_lines(&after, &r->judgement->after);
 
-    char *only = xasprintf(" --only %s%s", r->earlier, r->fault->name), *again = again_line(&r->options->again, only);
+    struct bytes selection = {0};
+    char *names = xasprintf("%s%s", r->earlier, r->strike->trial->name);
+    bytes_printf(&selection, " --only ");
+    put_word(&selection, names);
+    char *again = again_line(&r->options->again, bytes_text(&selection));
     char *finding = name_finding(r->judgement, diagnosis.headline, bytes_text(&remedy));
     FIELDS_SET(line, drill_result_line, (finding, finding), (headline, diagnosis.headline),
                (evidence, bytes_text(&evidence)), (remedy, bytes_text(&remedy)),
@@ -297,7 +311,8 @@ static void add_failure(json_t *line, const struct trial_record *r)
     bytes_free(&after);
     free(again);
     free(finding);
-    free(only);
+    free(names);
+    bytes_free(&selection);
 }
 
 /* --- the line --- */
@@ -322,6 +337,8 @@ json_t *result_line_new(const struct trial_record *r)
     const struct trial_judgement *j = r->judgement;
     struct bytes summary = {0};
     const char *result = DRILL_OMITTED;
+    if (r->options->instances > 1 && r->strike->instance && r->strike->story)
+        bytes_printf(&summary, "struck instance %d: ", r->strike->instance);
     if (r->strike->omitted) {
         bytes_printf(&summary, "%s", r->strike->omitted);
     } else if (r->unconfirmed) {
@@ -336,10 +353,11 @@ json_t *result_line_new(const struct trial_record *r)
     }
 
     bool is_back = strcmp(result, DRILL_SURVIVED) == 0 && j->kind == JUDGED_BACK && r->dropped.n == 0;
-    json_t *line = OBJECT(drill_result_line, (fault, r->fault->name), (result, result), (summary, bytes_text(&summary)),
-                          (instance, NULL_UNLESS(r->strike->instance, r->strike->instance)), (took_us, r->took_us),
-                          (back_us, NULL_UNLESS(is_back, j->back_us)), (dropped, list_differences(r, &r->dropped)),
-                          (kept, r->kept));
+    json_t *line =
+        OBJECT(drill_result_line, (fault, r->fault->name), (trial, r->strike->trial->name), (result, result),
+               (summary, bytes_text(&summary)), (instance, NULL_UNLESS(r->strike->instance, r->strike->instance)),
+               (took_us, r->took_us), (back_us, NULL_UNLESS(is_back, j->back_us)),
+               (dropped, list_differences(r, &r->dropped)), (kept, r->kept));
     if (strcmp(result, DRILL_FAILED) == 0) add_failure(line, r);
     bytes_free(&summary);
     return line;

@@ -1,6 +1,7 @@
 /* Collects samples, summarises them as a routine, and compares two routines. */
 #include "launcher/tools/drill/routine.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 
 #include "base/xalloc.h"
@@ -67,47 +68,6 @@ static bool index_get(const struct map *m, uint64_t key, size_t *index)
     return value != 0;
 }
 
-/* --- patterns --- */
-
-static bool is_digit(uint8_t c)
-{
-    return c >= '0' && c <= '9';
-}
-
-static bool is_in_word(uint8_t c)
-{
-    return is_digit(c) || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z');
-}
-
-/* Returns the length of the UUID with which the text begins, or 0. A group of a UUID can consist of letters. */
-static size_t uuid_length(const uint8_t *p, size_t len)
-{
-    static const char shape[] = "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx";
-    if (len < sizeof shape - 1) return 0;
-    for (size_t i = 0; shape[i]; i++) {
-        bool is_hex = is_digit(p[i]) || ((p[i] | 0x20) >= 'a' && (p[i] | 0x20) <= 'f');
-        if (shape[i] == '-' ? p[i] != '-' : !is_hex) return 0;
-    }
-    return sizeof shape - 1;
-}
-
-void routine_pattern_put(struct bytes *b, struct slice path)
-{
-    size_t len = path.len > 0 ? (size_t)path.len : 0;
-    for (size_t at = 0; at < len;) {
-        size_t end = at + uuid_length(path.p + at, len - at);
-        bool varies = end > at;
-        for (; end < len && is_in_word(path.p[end]); end++) varies |= is_digit(path.p[end]);
-        if (end == at) end++;
-
-        if (varies)
-            bytes_u8(b, '*');
-        else
-            bytes_put(b, path.p + at, end - at);
-        at = end;
-    }
-}
-
 static struct slice parent_of(struct slice path)
 {
     while (path.len > 1 && path.p[path.len - 1] != '/') path.len--;
@@ -137,7 +97,7 @@ static struct sighting *sample_add_named(struct routine_sample *s, enum routine_
     if (rule == RULE_TURNS)
         bytes_put(&key, path.p, (size_t)path.len);
     else
-        routine_pattern_put(&key, path);
+        path_words_put(&key, path);
     uint64_t id = id_of_item(rule, slice_str(bytes_text(&key)));
 
     size_t at;
@@ -178,7 +138,7 @@ static int64_t sequence_of(struct slice path)
 
     int64_t number = 0;
     for (const uint8_t *p = path.p + path.len - SEQUENCE_DIGITS; p < path.p + path.len; p++) {
-        if (!is_digit(*p)) return NO_SEQUENCE;
+        if (!isdigit(*p)) return NO_SEQUENCE;
         number = (10 * number) + (*p - '0');
     }
     return number;
@@ -341,7 +301,7 @@ static int by_rule_and_key(const void *a, const void *b)
 static bool has_one_writer(const struct routine *r, const char *path)
 {
     struct bytes pattern = {0};
-    routine_pattern_put(&pattern, slice_str(path));
+    path_words_put(&pattern, slice_str(path));
     const struct routine_item *writers = map_get(&r->index, id_of_item(RULE_WRITERS, slice_str(bytes_text(&pattern))));
     bytes_free(&pattern);
     return writers->most == 1;

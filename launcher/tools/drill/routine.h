@@ -35,10 +35,6 @@ const char *routine_rule_name(enum routine_rule rule);
 /* Returns true if the rule counts the senders of requests. The other rules describe a state. */
 bool routine_rule_is_about_requests(enum routine_rule rule);
 
-/* Appends a path in which '*' replaces each UUID, and each word that contains a digit. A word consists of letters and
- * digits. */
-void routine_pattern_put(struct bytes *b, struct slice path);
-
 /* --- samples --- */
 
 struct sighting;
@@ -72,8 +68,8 @@ struct routine_item {
     enum routine_rule rule;
     uint64_t id; /* the hash of the rule and the key */
 
-    /* The pattern of a path, or "". RULE_EPHEMERALS has that of the parent, and RULE_TURNS has the path. For RULE_KIND
-     * and RULE_RESULTS, the operation precedes the pattern, as in "set /offsets". */
+    /* The pattern of a path (path_words_put()), or "". RULE_EPHEMERALS has that of the parent, and RULE_TURNS has the
+     * path. For RULE_KIND and RULE_RESULTS, the operation precedes the pattern, as in "set /offsets". */
     char *key;
     char *example; /* one path that was seen, or "" */
 

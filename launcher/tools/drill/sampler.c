@@ -21,6 +21,7 @@ enum {
     PAUSE_LEAST_MS = 200,
     PAUSE_MOST_MS = 1000,
     PAUSE_FACTOR = 8,
+    PAUSE_HURRIED_MS = 10,
 
     SAMPLES_LEAST = 4,
     COUNTERS_MOST = 5000, /* after this number, a new mark makes the following looks cheap again */
@@ -267,6 +268,7 @@ static void take_sample(struct sampler *s, const struct sessions *all)
     if (s->testbed->options->load) find_load(s, all, &counts);
     take_connections(s, &sample, all, &connected);
     take_znodes(s, &sample, all, &connected);
+    handovers_take(&s->handovers, &s->ephemerals, s->at_us);
     if (s->has_baseline && !s->lacks_requests) take_requests(s, &sample, &counts);
     request_counts_free(&counts);
     map_free(&connected);
@@ -283,6 +285,7 @@ bool sampler_look(struct sampler *s)
 {
     int64_t pause_ms = PAUSE_FACTOR * s->took_us / US_PER_MS;
     if (pause_ms < PAUSE_LEAST_MS) pause_ms = PAUSE_LEAST_MS;
+    if (s->is_hurried) pause_ms = PAUSE_HURRIED_MS;
     if (s->has_baseline || s->at_us > s->valid_us)
         poll(NULL, 0, pause_ms < PAUSE_MOST_MS ? (int)pause_ms : PAUSE_MOST_MS);
 
@@ -327,6 +330,7 @@ void sampler_skip_gap(struct sampler *s)
 void sampler_restart(struct sampler *s)
 {
     while (s->n_samples > 0) sample_free(&s->samples[--s->n_samples]);
+    handovers_clear(&s->handovers);
     s->has_baseline = false;
     s->at_us = s->valid_us = 0;
 }

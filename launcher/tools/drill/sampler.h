@@ -5,7 +5,7 @@
 #ifndef LAUNCHER_SAMPLER_H
 #define LAUNCHER_SAMPLER_H
 
-#include "launcher/cluster/members/usage.h"
+#include "launcher/tools/drill/handovers.h"
 #include "launcher/tools/drill/testbed.h"
 
 struct sampled_session {
@@ -22,6 +22,8 @@ struct sampler {
     struct routine_sample *samples; /* the oldest first; they cover ROUTINE_US as soon as the series is that long */
     size_t n_samples;
     bool has_baseline; /* the series has had its first look, which gives no sample */
+    bool is_hurried;   /* set by the caller: the looks follow each other closely */
+    struct handovers handovers; /* during the series */
 
     /* The last look. */
     int64_t at_us, took_us;

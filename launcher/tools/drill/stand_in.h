@@ -15,8 +15,9 @@ struct stand_in {
 
 /* Listens where that is possible. The caller calls stand_in_close() before it starts the servers. */
 void stand_in_open(struct stand_in *s, const struct cluster_status *status, bool has_one_client);
-/* Serves for at most this time. Returns true as soon as a client without a session and without a zxid has connected. */
-bool stand_in_serve(struct stand_in *s, int within_ms);
+/* Serves for at most this time. Returns true as soon as the new client has connected: a descendant of this process, or,
+ * if the process of a connection is unknown, a client without a session and without a zxid. */
+bool stand_in_serve(struct stand_in *s, pid_t ancestor, int within_ms);
 void stand_in_close(struct stand_in *s);
 
 #endif

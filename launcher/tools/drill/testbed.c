@@ -13,6 +13,7 @@
 #include "launcher/cli/fault_command.h"
 #include "launcher/cluster/cluster_status.h"
 #include "launcher/cluster/members/client_processes.h"
+#include "launcher/cluster/members/usage.h"
 #include "launcher/cluster/running.h"
 #include "launcher/protocol/services.h"
 #include "launcher/system/text.h"
@@ -313,6 +314,10 @@ static void launch_load(struct testbed *t, const json_t *all_variables)
 static bool start_instances(struct testbed *t)
 {
     const struct drill_options *o = t->options;
+    char *why = NULL;
+    if (request_mark_set(t->ensemble.cluster.dir, SERVICE_MARK, &why) != 0)
+        return testbed_fail(t, EXIT_NO_ENSEMBLE, why);
+
     struct map earlier;
     ready_list_sessions(&earlier, &t->ensemble);
     t->has_instances = true;

@@ -12,6 +12,8 @@
 #define INSTANCE_NAME "instance-%d"
 /* The name of the one service that runs --load for all instances. */
 #define LOAD_NAME "drill-load"
+/* The mark of the counts that separates the requests of --setup from those of the service. */
+#define SERVICE_MARK "drill-service"
 
 struct instance {
     int64_t id; /* of the service */

@@ -266,6 +266,7 @@ struct report {
     struct bytes records;
     struct bytes path; /* reused */
     int64_t session;   /* whose watches are being added */
+    const struct tree *tree;
 };
 
 static void put_watch(void *report, struct slice path, unsigned data_modes, unsigned child_modes)
@@ -275,10 +276,12 @@ static void put_watch(void *report, struct slice path, unsigned data_modes, unsi
                                    [WATCH_KIND_CHILD] = child_modes & WATCH_ONCE,
                                    [WATCH_KIND_PERSISTENT] = (data_modes | child_modes) & WATCH_PERSISTENT,
                                    [WATCH_KIND_RECURSIVE] = data_modes & WATCH_PERSISTENT_RECURSIVE};
-    for (int16_t kind = 0; kind < WATCH_KINDS; kind++)
-        if (has[kind])
-            usage_record_put(&r->records, (struct usage_record){USAGE_WATCH, .type = kind, .session = r->session},
-                             path);
+    const struct znode *n = tree_find(r->tree, path);
+    bool is_persistent = n && (znode_owner(n) == 0 || (znode_owner(n) == OWNER_CONTAINER && znode_child_count(n) > 0));
+
+    struct usage_record record = {USAGE_WATCH, is_persistent ? USAGE_ON_PERSISTENT : 0, .session = r->session};
+    for (record.type = 0; record.type < WATCH_KINDS; record.type++)
+        if (has[record.type]) usage_record_put(&r->records, record, path);
 }
 
 static uint8_t connection_flags(const struct usage_link *link, const struct core_client_status *client)
@@ -384,10 +387,10 @@ static void report_usage(struct messages *o, struct slice line)
         message_refuse(o, line, "the control message \"count\" must come first");
         return;
     }
-    struct report r = {0};
+    struct report r = {.tree = zab_tree(core_zab(o->core))};
     put_connections(&r, o);
-    put_sessions(&r, o->core, zab_tree(core_zab(o->core)));
-    put_ephemerals(&r, zab_tree(core_zab(o->core)));
+    put_sessions(&r, o->core, r.tree);
+    put_ephemerals(&r, r.tree);
 
     if (count_file_report_failure(&o->usage->counts) && write_report(o->usage->prefix, &r.records))
         message_done(o, line);

@@ -2,6 +2,7 @@
 import json
 import os
 import pathlib
+import re
 import shlex
 import signal
 import subprocess
@@ -19,6 +20,8 @@ from service_case import IDLE, is_running
 from transcript_player import TOP
 
 FAULTS = ["leader-dies", "session-expired", "quick-restart", "rolling-restart", "reply-lost", "server-down", "outage", "cut-off", "frozen", "start-in-outage"]
+LATER_FAULTS = ["request-lost", "second-outage", "znode-changes", "read-lost"]
+CONFIG = ["--setup", "pseudo-cluster cli create /config 1"]
 STATUS = "pseudo-cluster --json status >status.json; cp $PSEUDO_CLUSTER_DIR/confs/zoo1.cfg .; false"
 
 
@@ -30,10 +33,10 @@ class Case(launcher_case.Case):
     limit = 300
 
     def drill(self, *args: str, code: int = 0) -> dict[str, Any]:
-        """Returns the lines of --json: the results by their faults, "routine" and "end"."""
+        """Returns the lines of --json: the results by their trials, "routine" and "end"."""
         lines = self.objects(None, "drill", *args, code=code)
         self.assertEqual(lines[-1]["exit"], code)
-        return {line.get("fault") or ("end" if "end" in line else "routine"): line for line in lines}
+        return {line.get("trial") or ("end" if "end" in line else "routine"): line for line in lines}
 
     def failure(self, fault: str, *args: str) -> dict[str, Any]:
         result = self.drill("--only", fault, "--within", "6s", *args, code=1)[fault]
@@ -49,7 +52,9 @@ class Case(launcher_case.Case):
 
 class CommandLine(Case):
     def test_mistakes_are_refused_before_anything_starts(self) -> None:
-        for args in (["--only", "leader"], ["--skip", ",".join(FAULTS)], ["--instances", "33"], ["-j", "2", "--port", "2181"], ["--jobs", "2", "--ports", "9000"],
+        for args in (["--only", "leader"], ["--skip", ",".join(FAULTS + LATER_FAULTS)], ["--instances", "33"], ["-j", "2", "--port", "2181"], ["--jobs", "2", "--ports", "9000"],
+                     ["--only", "frozen:2"], ["--skip", "frozen:0"], ["--only", "outage:1"], ["--only", "reply-lost:get /a"], ["--only", "request-lost:/a"],
+                     ["--only", "read-lost:a"], ["--only", "outage,"],
                      ["--ignore", "cache"], ["--ready", "nonsense"], ["--check", ""], ["--tap", "--json"], ["--report", "/dev/null/page.html"]):
             self.assertEqual(self.pc(None, "drill", *args, "--", "touch", "started")[0], 2, args)
         self.assertEqual(self.pc(None, "drill")[0], 2)
@@ -72,6 +77,11 @@ class CommandLine(Case):
         self.assertEqual((suite.get("failures"), suite.get("skipped")), ("1", "10"))
         self.assertFalse(os.path.exists(os.path.join(self.folder, "started")))
         self.assertIn(str(self.folders()[0].name), err)
+
+    def test_the_name_of_a_trial_can_contain_commas_and_a_real_path(self) -> None:
+        out = self.pc(None, "drill", "--tap", "--only", "request-lost:get /rs/host,16020,a,frozen:2,frozen:1,outage", "--skip", "frozen:1", "--instances", "2",
+                      "--", "false")[1]
+        self.assertEqual(re.findall(r"^ok \d+ - (.*) # SKIP", out, re.M), ["request-lost:get /rs/host,*,a", "outage", "frozen:2"])
 
     def test_each_instance_and_its_check_get_their_own_variables(self) -> None:
         # The first check can succeed only after the second instance has started. The second check never succeeds.
@@ -162,16 +172,19 @@ class Faults(Case):
             return list(pool.map(lambda trial: trial(), trials))
 
     def test_a_correct_service_survives_each_fault(self) -> None:
-        lines = self.drill("-j", "5", "--instances", "2", "--junit", "j.xml", *service())
+        lines = self.drill("-j", "8", "--instances", "2", "--junit", "j.xml", *CONFIG, *service())
         routine = lines["routine"]
         self.assertEqual((routine["sessions"], routine["ephemerals"], routine["watches"]), (2, 4, 2))
 
-        expected = dict.fromkeys(FAULTS, "survived")
+        trials = [*FAULTS[:4], "reply-lost:set /orders", "request-lost:set /orders", "request-lost:list /lock", *FAULTS[5:], "second-outage", "znode-changes",
+                  "read-lost:/config"]
+        expected = dict.fromkeys(trials, "survived")
         if not needs.SOCK_DIAG.allows("the fault cut-off for one of two instances"):
             del expected["cut-off"]
         self.assertEqual({fault: lines[fault]["result"] for fault in expected}, expected)
         suite = xml.etree.ElementTree.parse(os.path.join(self.folder, "j.xml")).getroot()[0]
-        self.assertEqual(([case.get("name") for case in suite], suite.get("failures")), (FAULTS, "0"))
+        self.assertEqual(([case.get("name") for case in suite], suite.get("failures")), (trials, "0"))
+        self.assertGreater(lines["outage"]["took_us"], (4 * 4 / 3 + 2 + 4) * 1e6)
         self.assertEqual(self.folders(), [])
 
     def test_each_rule_of_the_routine_finds_its_defect(self) -> None:
@@ -179,9 +192,48 @@ class Faults(Case):
                                   lambda: self.differences("quick-restart", *service("adopts")),
                                   lambda: self.differences("leader-dies", *service("watches-once")),
                                   lambda: self.differences("rolling-restart", *service("leaks")),
-                                  lambda: self.differences("reply-lost", *service("dead-thread")))
+                                  lambda: self.differences("reply-lost:set /orders", *service("dead-thread")))
         self.assertEqual(found, [[("ephemerals", "/members", 1, 0)], [("ephemerals", "/members", 1, 0)], [("watch", "/config", 1, 0)],
                                  [("sessions", None, 1, 2)], [("writers", "/orders", 1, 0), ("senders", None, 1, 0)]])
+
+    def test_each_aimed_fault_finds_its_defect(self) -> None:
+        *found, jobs, cache = self.side_by_side(
+            lambda: self.differences("reply-lost:create /job", *service("disowns-job")),
+            lambda: self.differences("request-lost:delete /job", *service("keeps-job")),
+            lambda: self.differences("znode-changes", *CONFIG, *service("one-shot")),
+            lambda: self.differences("read-lost:/config", *CONFIG, *service("drops-read")),
+            lambda: self.differences("second-outage", "--within", "3s", *service("tries-once")),
+            lambda: self.drill("--only", "reply-lost:create /job,request-lost:delete /job", *service("jobs"))["end"],
+            lambda: self.drill("--only", "znode-changes,read-lost", *CONFIG, *service("lazy-cache")))
+        for differences, expected in zip(found, [("results", "create /job")] * 2 + [("watch", "/config")] * 2 + [("ephemerals", "/members")]):
+            self.assertIn(expected, [difference[:2] for difference in differences])
+        self.assertEqual((jobs["survived"], cache["znode-changes"]["result"], cache["read-lost:/config"]["result"]), (2, "survived", "omitted"))
+
+    def test_trials_are_limited_selected_and_omitted(self) -> None:
+        skipped = ",".join(f"request-lost:exists /items/{letter}" for letter in "bcdefghijklmnopqr")
+        drill = subprocess.Popen([program("pseudo-cluster"), "drill", "--tap", "--only", "request-lost", *service("many-kinds")], cwd=self.folder, env=self.env,
+                                 stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+        self.addCleanup(drill.kill)
+
+        def list_all() -> str:
+            assert drill.stderr
+            next(line for line in drill.stderr if line.startswith("ok"))
+            drill.send_signal(signal.SIGTERM)
+            return drill.communicate(timeout=self.limit)[0]
+
+        tap, chosen, absent, repeated, long_session = self.side_by_side(
+            list_all, lambda: self.drill("--only", "request-lost", "--skip", skipped, *service("many-kinds")),
+            lambda: self.drill("--only", "request-lost:get /none,new-addresses,read-lost,frozen:2", "--instances", "2", *service()),
+            lambda: self.drill("--only", "session-expired,second-outage", "--within", "1s", *service("exits"), code=1),
+            lambda: self.drill("--only", "quick-restart", "--env", "TIMEOUT=11", "--setup", "grep ^maxSession $PSEUDO_CLUSTER_DIR/confs/zoo1.cfg >>limits; true",
+                               *service()))
+        self.assertEqual(re.findall(r"^ok \d+ - request-lost(?::exists /items/)?(\w?)", tap, re.M), [*"abcdefghijklmnop", ""])
+        self.assertIn("2 more trials", tap)
+        self.assertEqual(list(chosen), ["routine", "request-lost:exists /items/a", "end"])
+        self.assertEqual((absent["end"]["omitted"], absent["frozen:2"]["instance"], absent["frozen:2"]["result"]), (3, 2, "survived"))
+        self.assertEqual(repeated["second-outage"]["result"], "omitted")
+        self.assertEqual(long_session["end"]["survived"], 1)
+        self.assertEqual(pathlib.Path(self.folder, "limits").read_text().splitlines()[-1], "maxSessionTimeout=40000")
 
     @needs.SOCK_DIAG.required
     def test_a_fault_of_one_instance_strikes_the_master(self) -> None:
@@ -268,9 +320,15 @@ class Faults(Case):
 
     @needs.LINUX.required
     @needs.SECOND_LOOPBACK.required
-    def test_the_first_attempt_ends_the_outage_of_a_start_behind_host_names(self) -> None:
-        result = self.drill("--hostnames", "--only", "start-in-outage", "--within", "200s", *service())["start-in-outage"]
-        self.assertLess(result["took_us"], 200e6)
+    def test_faults_behind_host_names(self) -> None:
+        correct, moved, nameless = self.side_by_side(
+            lambda: self.drill("--hostnames", "-j", "3", "--only", "start-in-outage,new-addresses,start-without-name", "--within", "200s", *service()),
+            lambda: self.failure("new-addresses", "--hostnames", *service("resolves-once")),
+            lambda: self.failure("start-without-name", "--hostnames", *service("resolves-once")))
+        self.assertEqual(correct["end"]["survived"], 3)
+        self.assertLess(correct["start-in-outage"]["took_us"], 200e6)  # the first attempt has ended the outage
+        self.assertIn("go-zookeeper", moved["remedy"])
+        self.assertIn("gaierror", nameless["evidence"])
 
 
 @harness.peers
@@ -278,9 +336,9 @@ class OtherPrograms(Case):
     def test_apache_zookeeper_omits_what_it_cannot_show(self) -> None:
         self.need_apache()
         self.limit = 600
-        lines = self.drill("--engine", "apache", "--only", "session-expired,reply-lost", "--within", "6s", "--env", "TIMEOUT=8", *service("registers-once"), code=1)
+        lines = self.drill("--engine", "apache", "--only", "session-expired,reply-lost,request-lost", "--within", "6s", "--env", "TIMEOUT=8", *service("registers-once"), code=1)
         self.assertEqual((lines["session-expired"]["differences"][0]["path"], lines["reply-lost"]["result"]), ("/members", "omitted"))
-        self.assertEqual((lines["end"]["survived"], len(lines["routine"]["notes"])), (0, 1))
+        self.assertEqual((lines["end"]["survived"], lines["end"]["omitted"], len(lines["routine"]["notes"])), (0, 2, 1))
 
     def test_the_service_gets_a_realm(self) -> None:
         kerberos_setup.need_kdc(self)

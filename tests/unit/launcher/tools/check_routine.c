@@ -3,6 +3,7 @@
 
 #include "base/rnd.h"
 #include "base/xalloc.h"
+#include "control/request_trace.h"
 #include "launcher/tools/drill/routine_text.h"
 #include "tests/lib/unit.h"
 #include "wire/proto.h"
@@ -79,7 +80,7 @@ TEST(a_word_with_a_digit_stands_for_any_such_word)
         {"", ""}};
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         struct bytes b = {0};
-        routine_pattern_put(&b, slice_str(rows[i][0]));
+        path_words_put(&b, slice_str(rows[i][0]));
         ck_assert_str_eq(bytes_text(&b), rows[i][1]);
         bytes_free(&b);
     }
