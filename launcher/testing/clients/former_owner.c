@@ -12,7 +12,7 @@
 
 static bool has_later_start(const struct events_log *log, const struct session_trail *trail)
 {
-    for (size_t i = log->n_events; i-- > 0 && log->events[i].at_us > trail->last.connected_us;) {
+    for (size_t i = trail->last.connected_event; i < log->n_events; i++) {
         const struct event_line *event = &log->events[i];
         if (event->kind != TRACE_SERVICE || service_change_of(event->line) != CHANGE_STARTED) continue;
         if (strcmp(FIELD(event, TRACE_SERVICE, service), trail->service) == 0) return true;
@@ -38,7 +38,7 @@ char *former_owner_text(const struct globals *g, const struct cluster_status *st
         struct events_log log;
         recorded_read(&log, &ensemble, (struct recorded_query){.traffic = true, .session = session}, &ignored);
         session_history_fold(&history, &log, false);
-        if (trail->service && trail->timeout_ms && !session_is_connected(trail) && has_later_start(&log, trail)) {
+        if (trail->service && !session_is_connected(trail) && has_later_start(&log, trail)) {
             text = xasprintf("Its owner is the session 0x%" PRIx64 " of an earlier process of service %s. The new "
                              "process must create the znode again",
                              (uint64_t)session, trail->service);
