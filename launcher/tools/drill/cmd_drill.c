@@ -79,7 +79,7 @@ static char *find_conflict(const struct globals *g)
     if (given.load && !given.load[strspn(given.load, " \t\n")])
         conflict = "--load needs a command, but its value is empty";
     if (given.load && given.instances == INSTANCES_MOST) conflict = "--load allows at most 31 instances";
-    if (!*given.service.spec.argv) conflict = "a command is missing, for example: drill -- python3 worker.py";
+    if (!*given.service.spec.argv) conflict = "a command is missing, for example: drill -- python3 examples/member.py";
 
     char *why = conflict ? xstrdup(conflict) : drill_plan_problem(&given);
     return why ? why : service_options_problem(&given.service);
@@ -152,7 +152,7 @@ const struct command cmd_drill = {
     .put_rows = put_faults,
     .options = option_rows,
     .notes = "Examples\n"
-             "  pseudo-cluster drill -- python3 worker.py\n"
+             "  pseudo-cluster drill -- python3 examples/member.py\n"
              "  pseudo-cluster drill -j 16 --instances 2 --restart -- ./start.sh\n"
              "  pseudo-cluster drill --load ./load.sh --check ./check.sh -- ./start.sh\n"
              "\n"

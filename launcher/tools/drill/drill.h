@@ -33,7 +33,7 @@ struct drill_routine_line {
     int64_t sessions, ephemerals, watches;
     json_t *notes;
     const char *idle;  /* why no work was seen, or NULL */
-    bool is_relearned; /* a run without a fault has shown that the start was unfinished */
+    bool relearned;    /* a run without a fault has shown that the start was unfinished */
 };
 
 #define DRILL_SURVIVED "survived"

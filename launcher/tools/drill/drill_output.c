@@ -153,8 +153,7 @@ void drill_output_take(struct drill_output *o, json_t *line)
     if (index < o->n && !drill_output_omit(o, index)) take_result(o, index, line);
 
     /* Each lane reports its first routine, and one that it has learned again. */
-    bool is_newer =
-        FIELD(line, drill_routine_line, is_relearned) && !FIELD(o->routine, drill_routine_line, is_relearned);
+    bool is_newer = FIELD(line, drill_routine_line, relearned) && !FIELD(o->routine, drill_routine_line, relearned);
     if (index < o->n || (o->routine && !is_newer)) return;
 
     struct bytes text = {0};
@@ -231,11 +230,17 @@ static void put_failures(struct bytes *b, const struct drill_output *o)
 
         bytes_printf(b, "\n");
         put_failure(b, o->results[i]);
+
+        struct bytes others = {0}, repetitions = {0};
         for (size_t k = i + 1; k < o->n; k++) {
             if (!have_same_finding(o->results[k], o->results[i])) continue;
-            bytes_printf(b, "  %s has the same finding.\n", title_of(o->results[k]));
-            put_repetition(b, o->results[k]);
+            bytes_printf(&others, "%s%s", others.len ? ", " : "The same finding: ", title_of(o->results[k]));
+            put_repetition(&repetitions, o->results[k]);
         }
+        put_indented(b, bytes_text(&others));
+        bytes_printf(b, "%s", bytes_text(&repetitions));
+        bytes_free(&others);
+        bytes_free(&repetitions);
     }
 }
 

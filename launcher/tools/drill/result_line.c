@@ -58,12 +58,12 @@ json_t *routine_line_new(const struct sampler *o, const struct routine *routine,
 {
     struct bytes text = {0}, idleness = {0};
     routine_put_brief(&text, routine);
-    routine_put_idleness(&idleness, routine);
+    routine_put_idleness(&idleness, routine, o->testbed->options->load != NULL);
     const char *idle = routine_has_work(routine) ? NULL : bytes_text(&idleness);
     json_t *line =
         OBJECT(drill_routine_line, (routine, bytes_text(&text)), (sessions, routine_total(routine, RULE_SESSIONS)),
                (ephemerals, routine_total(routine, RULE_EPHEMERALS)), (watches, routine_total(routine, RULE_WATCH)),
-               (notes, make_notes(o, idle)), (idle, idle), (is_relearned, is_relearned));
+               (notes, make_notes(o, idle)), (idle, idle), (relearned, is_relearned));
     bytes_free(&idleness);
     bytes_free(&text);
     return line;

@@ -115,7 +115,7 @@ static void put_refusal(struct bytes *b, const struct routine_item *kind, int32_
     bytes_printf(b, "` is refused with %s", zk_error_text(error));
 }
 
-void routine_put_idleness(struct bytes *b, const struct routine *r)
+void routine_put_idleness(struct bytes *b, const struct routine *r, bool has_load)
 {
     const struct routine_item *refused = NULL;
     for (const struct routine_item *item = r->items; item < r->items + r->n; item++)
@@ -125,6 +125,8 @@ void routine_put_idleness(struct bytes *b, const struct routine *r)
     if (refused) {
         bytes_printf(b, ": ");
         put_refusal(b, refused, refused->error);
+    } else if (has_load) {
+        bytes_printf(b, ". Make sure that --load reaches the service, and use --check");
     } else {
         bytes_printf(b, ". To make the service work, use --load and --check");
     }

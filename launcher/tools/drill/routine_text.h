@@ -15,7 +15,7 @@ void routine_put_brief(struct bytes *b, const struct routine *r);
 void routine_put_lines(struct bytes *b, const struct routine *r);
 
 /* Appends why a routine without work proves little: the error of its requests, or else how to make the service work. */
-void routine_put_idleness(struct bytes *b, const struct routine *r);
+void routine_put_idleness(struct bytes *b, const struct routine *r, bool has_load);
 
 /* Appends "/worker was not created again". was_killed: the owner of a missing znode has been killed. */
 void routine_put_difference(struct bytes *b, const struct routine_difference *d, const struct routine *before,

@@ -337,7 +337,8 @@ void sampler_restart(struct sampler *s)
 
 bool sampler_is_complete(const struct sampler *s)
 {
-    bool is_current = s->has_baseline && s->n_samples >= SAMPLES_LEAST && s->valid_us == s->at_us;
+    bool is_current =
+        s->has_baseline && s->n_samples >= SAMPLES_LEAST && s->samples[s->n_samples - 1].at_us == s->at_us;
     return is_current && s->at_us - s->samples[0].at_us >= ROUTINE_US;
 }
 
