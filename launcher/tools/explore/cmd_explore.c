@@ -1,10 +1,8 @@
 /* Implements `pseudo-cluster explore`: runs a command once for each request and fault. */
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "base/text/quote.h"
 #include "base/text/typed.h"
 #include "base/xalloc.h"
 #include "launcher/cli/command.h"
@@ -41,7 +39,10 @@ struct explore_command {
     char *until[CONDITION_WORDS + 1];
 };
 
-static struct explore_command given;
+static struct explore_command given = {
+    .output.again = {.omitted = " quick faults requests only with jobs timeout for shard separately known write-known "
+                                "report html tap junit record replay steps lanes engine ",
+                     .joins_values = true}};
 
 static char *take_known(const struct option_row *row, const char *value)
 {
@@ -53,30 +54,12 @@ static char *take_known(const struct option_row *row, const char *value)
     return why;
 }
 
-/* Adds an option to those that `again:` repeats. value: NULL for a flag. */
-static void repeat_option(const char *name, const char *value)
-{
-    struct bytes *b = &given.output.repeat;
-    bytes_printf(b, " --%s", name);
-    if (value) {
-        bytes_u8(b, '=');
-        put_word(b, value);
-    }
-}
-
-static void repeat_time(const char *name, int64_t us)
-{
-    char *value = us % US_PER_S == 0 ? xasprintf("%" PRId64 "s", us / US_PER_S) : xasprintf("%" PRId64 "ms", us / 1000);
-    repeat_option(name, value);
-    free(value);
-}
-
 static char *take_ignored(const struct option_row *row, const char *value)
 {
     if (*value != '/' && *value != '*')
         return xasprintf("--ignore takes the path of a znode, or a pattern such as '/epochs/*', not '%s'", value);
+    (void)row;
     bytes_printf(&given.ignored, "%s\n", value);
-    repeat_option(row->name, value);
     return NULL;
 }
 
@@ -124,19 +107,12 @@ static char *check_values(struct explore_command *r)
 {
     char *why = NULL;
     if (r->kinds) faults_parse(r->kinds, &r->explore.filter.faults, &why);
-    if (r->condition) repeat_option("until", r->condition);
     if (!why && r->condition) take_condition((char *)r->condition, &why);
     if (!r->repeated || why) return why;
     r->explore.only = &r->only;
     return point_parse(r->repeated, &r->only)
                ? NULL
                : xasprintf("'%s' is not the name of a fault; a name looks like 'set /visits:reply lost'", r->repeated);
-}
-
-static char *take_ensemble(const struct option_row *row, const char *value)
-{
-    repeat_option(row->name, value);
-    return topology_take(row, value);
 }
 
 static char *take_engine(const struct option_row *row, const char *value)
@@ -194,11 +170,8 @@ static const struct option_row option_rows[] = {
     OPT_FILE("write-known", "FILE", &given.output.new_known,
              "write a file for use with --known. It contains the lines of the current --known file, and one line for "
              "each new defect"),
-    OPT_FILE("report", "FILE", &given.output.html, "write a web page that explains each finding and its remedy"),
-    OPT_FILE("html", "FILE", &given.output.html, NULL), /* another name of --report */
-    OPT_FLAG("tap", &given.output.tap,
-             "print a TAP 14 report, with one test for each fault; other output goes to standard error"),
-    OPT_FILE("junit", "FILE", &given.output.junit, "write a JUnit XML report, with one test for each fault"),
+    FAULT_REPORT_ROWS(given.output.reports, "write a web page that explains each finding and its remedy"),
+    OPT_FILE("html", "FILE", &given.output.reports.html, NULL), /* another name of --report */
     OPT_FILE("record", "FILE", &given.record, "write the requests, output and data of all runs to this file"),
     OPT_FILE("replay", "FILE", &given.replay,
              "print the results from a file that --record wrote; needs no command and no server"),
@@ -210,9 +183,9 @@ static const struct option_row option_rows[] = {
     OPT_FLAG("sandbox", &given.explore.setup.sandbox,
              "isolate each run, with a separate network, process ids and /tmp. The server of each run listens on "
              "localhost:2181 (Linux only)"),
-    TOPOLOGY_ROW(take_ensemble, &given.topology, 'p', PARAM_NUMBER, "port", "PORT",
+    TOPOLOGY_ROW(topology_take, &given.topology, 'p', PARAM_NUMBER, "port", "PORT",
                  "use this fixed client port, for example 2181. Parallel runs then need --sandbox"),
-    SERVER_OPTIONS(take_ensemble, &given.topology),
+    SERVER_OPTIONS(topology_take, &given.topology),
     /* without a help, because they are refused */
     OPT_OTHER("engine", "ENGINE", take_engine, NULL, NULL),
     OPT_OTHER("observers", "M", take_impossible, NULL, NULL),
@@ -275,21 +248,12 @@ static void decide_modes(struct explore_command *r, const struct globals *g)
     o->setup.shows_output = r->output.format == FORMAT_ONE_FAULT;
 }
 
-static void repeat_options(const struct explore_command *r)
-{
-    if (r->races) repeat_option("races", NULL);
-    if (r->explore.setup.is_strict) repeat_option("strict", NULL);
-    if (r->explore.setup.sandbox) repeat_option("sandbox", NULL);
-    if (r->explore.setup.service) repeat_option("service", r->explore.setup.service);
-    if (r->explore.outage_us) repeat_time("outage", r->explore.outage_us);
-}
-
 static int take_options(const struct command *self, struct globals *g, int argc, char **argv, bool *over)
 {
     struct explore_command *r = &given;
     int exit = EXIT_DONE;
     *over = true;
-    if (!command_parse(self, g, argc, argv, &exit)) return exit;
+    if (!again_parse(&r->output.again, self, g, argc, argv, &exit)) return exit;
     char *why = check_values(r);
     if (optind < argc) r->explore.setup.command = argv + optind;
     if (why || find_conflict(r, g)) {
@@ -297,14 +261,12 @@ static int take_options(const struct command *self, struct globals *g, int argc,
         free(why);
         return exit;
     }
-    const char *files[] = {r->output.junit, r->output.html, r->output.new_known, r->record};
-    for (size_t i = 0; i < sizeof files / sizeof *files; i++)
-        if (files[i] && output_file_check(files[i], OUTPUT_FOLDERS_CREATE, &why) != 0)
-            return talk_fail(EXIT_USAGE, why);
+    if (report_options_check(&r->output.reports) || report_check_path(r->output.new_known) ||
+        report_check_path(r->record))
+        return EXIT_USAGE;
     if (r->steps) r->explore.jobs = r->lanes ? r->lanes : 1;
     if ((exit = surroundings_choose(self, &r->explore, &r->topology)) != EXIT_DONE) return exit;
     decide_modes(r, g);
-    repeat_options(r);
     *over = false;
     return EXIT_DONE;
 }
@@ -324,8 +286,9 @@ static int replay(struct explore_command *r)
     usual->ignored = bytes_slice(&r->ignored);
     usual->is_strict |= r->explore.setup.is_strict;
     r->explore.setup.command = recording.command;
+    r->output.again.command = recording.command;
     r->explore.search = recording.is_of_races ? SEARCH_RACES : SEARCH_FAULTS;
-    bytes_printf(&r->output.repeat, "%s", recording.options);
+    bytes_printf(&r->output.again.options, "%s", recording.options);
     r->output.is_replay = true;
 
     struct explore_summary summary;
@@ -353,7 +316,7 @@ static int run_explore(const struct command *self, struct globals *g, int argc, 
         return talk_fail(EXIT_USAGE, why);
     given.explore.recording = recording.stream;
     given.explore.setup.records = given.record != NULL;
-    given.explore.repeated = bytes_slice(&given.output.repeat);
+    given.explore.repeated = bytes_slice(&given.output.again.options);
 
     topology_drop_requirements(&given.topology);
     /* For the late write, a read must not wait for the disk, as on a server of an ensemble. */

@@ -27,9 +27,7 @@
 /* --- the ensembles of the runs (own_ensemble.c) --- */
 
 struct own_ensemble {
-    pid_t keeper;
-    int fd; /* to the keeper: its only line arrives when the ensemble serves; closing it deletes the ensemble */
-    struct bytes line;
+    struct worker keeper; /* its only message arrives when the ensemble serves; its end deletes the ensemble */
     char *dir;     /* the folder; NULL before the ensemble serves */
     char *connect; /* the connect string */
     char *record;  /* the file for the record of requests */
@@ -43,8 +41,8 @@ struct own_ensemble {
     bool was_restarted; /* the test has restarted the server; own_ensemble_end() sets this field */
 };
 
-/* Starts an ensemble. The options are borrowed until the function returns. Returns false with errno on failure. */
-bool own_ensemble_start(struct own_ensemble *e, const struct run_setup *setup);
+/* Starts an ensemble. The options are borrowed until the function returns. Returns false with *why on failure. */
+bool own_ensemble_start(struct own_ensemble *e, const struct run_setup *setup, char **why);
 /* Sets the environment variables of a client in this process. dir: the folder of the ensemble. */
 void own_ensemble_export(const char *dir, const char *connect);
 /* Returns true if the ensemble serves or has failed. Does not wait. */
@@ -153,8 +151,8 @@ struct run {
     size_t compared_at;       /* number of requests and events when the data of the service still differed, or 0 */
 };
 
-/* Starts the ensemble. Returns false with errno if that is impossible. */
-bool run_boot(struct run *r, const struct run_setup *setup);
+/* Starts the ensemble. Returns false with *why if that is impossible. */
+bool run_boot(struct run *r, const struct run_setup *setup, char **why);
 /* Sets the fault of a run in state READY, and starts the command. point: borrowed; NULL for no fault. */
 void run_start(struct run *r, const struct point *point);
 /* Updates the state; called every few milliseconds. */

@@ -16,7 +16,6 @@
 #include "launcher/cluster/view.h"
 #include "launcher/protocol/fields.h"
 #include "launcher/supervisor/cluster_handle.h"
-#include "launcher/system/output_file.h"
 #include "launcher/system/program.h"
 #include "launcher/system/sandbox.h"
 #include "launcher/system/spawn.h"
@@ -44,7 +43,7 @@ struct run_request {
     struct topology topology;
     struct twin_source original;
     char **command;     /* NULL: only the scenario runs */
-    struct bytes again; /* the whole command line, for the report */
+    char *again;        /* the whole command line, for the report */
 };
 
 static struct run_request given;
@@ -58,16 +57,16 @@ static const struct option_row option_rows[] = {
     OPT_TEXT("traffic", "LIST", &load,
              "generate client load while COMMAND runs. LIST sets options of `pseudo-cluster traffic`, such as "
              "reads=90,rate=500"),
-    OPT_FILE("report", "FILE", &given.report.html,
-             "write a web page with the result, a suggested fix, each fault and its effects, and a chart of the load "
-             "from --traffic"),
-    OPT_FILE("html", "FILE", &given.report.html, NULL), /* another name of --report */
+    OPT_REPORT("report", &given.report.formats.html,
+               "write a web page with the result, a suggested fix, each fault and its effects, and a chart of the load "
+               "from --traffic"),
+    OPT_FILE("html", "FILE", &given.report.formats.html, NULL), /* another name of --report */
     OPT_FLAG(
-        "tap", &given.report.tap,
+        "tap", &given.report.formats.tap,
         "print the results as TAP 14. The fault script, COMMAND and each `assert` in the script appear as separate "
         "tests. Other output goes to standard error. To read this format, Perl's `prove` needs Test::Harness 3.48"),
-    OPT_FILE("junit", "FILE", &given.report.junit,
-             "write the test results to this file as JUnit XML, with the same tests as --tap"),
+    OPT_REPORT("junit", &given.report.formats.junit,
+               "write the test results to this file as JUnit XML, with the same tests as --tap"),
     OPT_FLAG("allow-missed-faults", &given.report.allows_missed,
              "do not fail the run if a fault is never triggered; only print a warning. Such a fault waits for a "
              "recovery step (--at) or a client request that never occurs"),
@@ -159,6 +158,7 @@ static pid_t start_command(char **argv, bool to_stderr, char **why)
     sigprocmask(SIG_BLOCK, &set, &before);
     pid_t pid = spawn(&(struct spawn){.argv = argv,
                                       .out = to_stderr ? STDERR_FILENO : SPAWN_INHERIT,
+                                      .dies_with_parent = !sandbox.holder,
                                       .sandbox = sandbox.holder,
                                       .prepare = prepare_command},
                       why);
@@ -172,16 +172,11 @@ static void start_scenario(const struct run_request *w, const char *folder)
 {
     char *why = NULL;
     scenario.began_us = clock_us();
-    scenario.capture = w->report.html ? capture_new(CAPTURE_BESIDE) : NULL;
+    scenario.capture = w->report.formats.html ? capture_new(CAPTURE_BESIDE) : NULL;
     pid_t pid = scenario_start(&w->script, folder, (pid_t)command.pid, scenario.capture, &why);
     if (scenario.capture) capture_begin(scenario.capture, pid);
     if (pid < 0) scenario.exit = talk_fail(EXIT_FAILED, why);
     scenario.pid = pid > 0 ? pid : 0;
-}
-
-static int status_code(int status)
-{
-    return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
 }
 
 static void await_jobs(void)
@@ -194,7 +189,7 @@ static void await_jobs(void)
         for (size_t i = 0; i < sizeof jobs / sizeof *jobs; i++) {
             if (pid <= 0 || jobs[i]->pid != pid) continue; /* the supervisor is also a child */
             jobs[i]->pid = 0;
-            jobs[i]->exit = status_code(status);
+            jobs[i]->exit = child_exit_code(status);
             jobs[i]->took_us = clock_us() - jobs[i]->began_us;
         }
     }
@@ -206,18 +201,19 @@ static void end_traffic(void)
 {
     if (!traffic.pid) return;
     kill((pid_t)traffic.pid, SIGTERM);
-    traffic.exit = status_code(child_wait((pid_t)traffic.pid));
+    traffic.exit = child_exit_code(child_wait((pid_t)traffic.pid));
     traffic.pid = 0;
 }
 
 /* Starts the command with its sandbox and the copy of its output. Returns -1 with *why on failure. */
 static int begin_command(const struct run_request *w, char **why)
 {
-    if (w->report.html && !(command.capture = capture_new(w->report.tap ? CAPTURE_TO_STDERR : CAPTURE_COMMAND)))
+    if (w->report.formats.html &&
+        !(command.capture = capture_new(w->report.formats.tap ? CAPTURE_TO_STDERR : CAPTURE_COMMAND)))
         return fail_with(why, "cannot copy the output of the command: %s", strerror(errno));
     has_own_terminal = command.capture && capture_separates(command.capture);
     if (w->sandbox && sandbox_open(&sandbox, w->command, why) != 0) return -1;
-    return start_command(w->command, w->report.tap, why) < 0 ? -1 : 0;
+    return start_command(w->command, w->report.formats.tap, why) < 0 ? -1 : 0;
 }
 
 /* Judges and ends the services that the test has spawned. A signal ends `run` meanwhile, because no child gets it. */
@@ -284,7 +280,7 @@ static int report(const struct run_request *w, struct cluster_handle *ensemble)
                                      .assertions = assertions,
                                      .output = &command.output,
                                      .script_output = &scenario.output,
-                                     .again = (const char *)w->again.data};
+                                     .again = w->again};
     struct run_outcome outcome;
     run_outcome_begin(&outcome, &test, scenario.began_us, scenario.took_us);
 
@@ -321,16 +317,13 @@ static int take_options(const struct command *self, struct globals *g, int argc,
 {
     struct run_request *w = &given;
     int exit = EXIT_DONE;
-    char *program = program_call("pseudo-cluster");
-    bytes_printf(&w->again, "%s ", program);
-    test_command_put(&w->again, argv);
-    bytes_u8(&w->again, 0);
-    free(program);
+    struct again again = {.omitted = ""};
     *over = true;
-    if (!command_parse(self, g, argc, argv, &exit)) return exit;
+    if (!again_parse(&again, self, g, argc, argv, &exit)) return exit;
+    w->again = again_line(&again, "");
     if (optind < argc) w->command = argv + optind;
     if (!w->command && !w->scenario) return command_usage(self, "a command is missing, for example: run -- make test");
-    if (!w->scenario && (w->report.tap || w->report.junit))
+    if (!w->scenario && (w->report.formats.tap || w->report.formats.junit))
         return command_usage(self, "--tap and --junit need --faults SCRIPT");
     const char *conflict = twin_source_conflict(&w->original, &w->topology, w->n > 0);
     if (conflict) return command_usage(self, "%s", conflict);
@@ -338,10 +331,7 @@ static int take_options(const struct command *self, struct globals *g, int argc,
     if (g->dir || g->name) return command_usage(self, "`run` creates a temporary cluster; remove -C and --name");
     char *why = NULL;
     if (w->scenario && !script_read(&w->script, w->scenario, &why)) return talk_fail(EXIT_USAGE, why);
-    const char *reports[] = {w->report.junit, w->report.html};
-    for (size_t i = 0; i < sizeof reports / sizeof *reports; i++)
-        if (reports[i] && output_file_check(reports[i], OUTPUT_FOLDERS_CREATE, &why) != 0)
-            return talk_fail(EXIT_USAGE, why);
+    if (report_options_check(&w->report.formats)) return EXIT_USAGE;
     if (load && !(w->traffic = traffic_command(load, g, &exit))) return exit;
     *over = false;
     return EXIT_DONE;
@@ -361,7 +351,7 @@ static int run_run(const struct command *self, struct globals *g, int argc, char
     struct access lent;
     if (run_borrow(&lent, &given.topology, given.engine, given.scenario || given.traffic || given.sandbox)) {
         access_export(&lent);
-        given.report.html = NULL; /* the record of requests belongs to `explore` */
+        given.report.formats.html = NULL; /* the record of requests belongs to `explore` */
         run_both(&given, lent.dir, NULL);
         return command.exit;
     }
@@ -385,7 +375,7 @@ static int run_run(const struct command *self, struct globals *g, int argc, char
                      getenv("ZOOKEEPER_CONNECT"));
         bytes_free(&took);
     }
-    if (given.report.html || (given.scenario && given.command))
+    if (given.report.formats.html || (given.scenario && given.command))
         json_decref(cluster_handle_request(&ensemble, OBJECT(any_request, (cmd, "record")), NULL));
     run_both(&given, ensemble.cluster.dir, &ensemble);
     exit = report(&given, &ensemble);

@@ -12,7 +12,6 @@
 #include "launcher/cli/recorded.h"
 #include "launcher/history/events/sentence.h"
 #include "launcher/protocol/fields.h"
-#include "launcher/system/output_file.h"
 #include "launcher/system/platform.h"
 #include "launcher/system/spawn.h"
 #include "launcher/system/text_file.h"
@@ -40,7 +39,7 @@ pid_t run_start_own(char **argv, const char *file)
 {
     char *own = platform_own_path(), *why = NULL;
     int out = file ? open(file, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600) : STDERR_FILENO;
-    pid_t pid = spawn(&(struct spawn){.argv = argv, .program = own, .out = out}, &why);
+    pid_t pid = spawn(&(struct spawn){.argv = argv, .program = own, .out = out, .dies_with_parent = true}, &why);
     if (pid < 0) talk_fail(EXIT_FAILED, why);
     if (out > STDERR_FILENO) close(out);
     free(own);
@@ -88,8 +87,8 @@ static void take_events(struct reporting *r, struct cluster_handle *ensemble)
     /* A test that has passed without a fault needs no event log. Creating one would take a quarter of a short run. Only
      * a verdict needs the events of sessions, of which a long test has many. */
     bool has_passed = run_outcome_exit(r->outcome) == EXIT_DONE;
-    struct recorded_query query = {.traffic = r->options->html || (test->script && !has_passed),
-                                   .if_disturbed = !test->script && !r->options->html && has_passed};
+    struct recorded_query query = {.traffic = r->options->formats.html || (test->script && !has_passed),
+                                   .if_disturbed = !test->script && !r->options->formats.html && has_passed};
     char *why = NULL;
     r->has_log = recorded_read(&r->log, ensemble, query, &why);
 
@@ -99,7 +98,7 @@ static void take_events(struct reporting *r, struct cluster_handle *ensemble)
         events_log_free(&r->log);
         free(why);
         why = NULL;
-        query = (struct recorded_query){.traffic = r->options->html || test->script};
+        query = (struct recorded_query){.traffic = r->options->formats.html || test->script};
         r->has_log = recorded_read_aside(&r->log, &ensemble->cluster, query, &why);
     }
 
@@ -174,7 +173,7 @@ static void ask_why(struct bytes *answer, const char *folder, int64_t session)
 /* Writes the web page with `timeline`, which prints the cause of a failure. */
 static void write_html(const struct reporting *r)
 {
-    const char *path = r->options->html;
+    const char *path = r->options->formats.html;
     if (r->has_log) {
         struct bytes why = {0}, services = {0};
         int64_t expired;
@@ -193,7 +192,7 @@ static void write_html(const struct reporting *r)
     if (!run_own(timeline, "/dev/null") || file_read(&page, made, FILE_ANY_SIZE) != 0)
         why = xasprintf("cannot write %s", path);
     else
-        output_file_write(path, OUTPUT_FOLDERS_CREATE, &page, &why);
+        why = report_write(path, &page);
 
     if (why) run_outcome_add(r->outcome, CHECK_REPORT, CHECK_FAILED, "--report", why);
     if (!why && !r->options->quiet && strcmp(path, "-") != 0) fprintf(stderr, "%s\n", path);
@@ -209,11 +208,9 @@ static void write_junit(const struct reporting *r, const char *verdict)
     run_outcome_put_services(&details, r->outcome, "");
     struct scenario_test *tests = run_outcome_tests(r->outcome, bytes_text(&details));
     scenario_junit(&text, test->script, test->engine, clock_us() - test->began_us, tests, r->outcome->n);
-    char *why = NULL;
-    if (output_file_write(r->options->junit, OUTPUT_FOLDERS_CREATE, &text, &why) != 0)
-        run_outcome_add(r->outcome, CHECK_REPORT, CHECK_FAILED, "--junit", why);
+    char *why = report_write(r->options->formats.junit, &text);
+    if (why) run_outcome_add(r->outcome, CHECK_REPORT, CHECK_FAILED, "--junit", why);
     bytes_free(&details);
-    bytes_free(&text);
     free(tests);
 }
 
@@ -269,9 +266,9 @@ int run_report(struct run_outcome *o, struct cluster_handle *ensemble, const str
     /* A file that cannot be written fails the run, so the files come first. The command may have set our pipes to
      * non-blocking mode. */
     process_block_output();
-    if (options->html) write_html(&r);
-    if (options->junit) write_junit(&r, bytes_text(&verdict));
-    if (options->tap) print_tap(o);
+    if (options->formats.html) write_html(&r);
+    if (options->formats.junit) write_junit(&r, bytes_text(&verdict));
+    if (options->formats.tap) print_tap(o);
     print_messages(&r, bytes_text(&verdict));
 
     bytes_free(&verdict);

@@ -3,11 +3,12 @@
 #define LAUNCHER_RUN_REPORT_H
 
 #include "launcher/supervisor/cluster_handle.h"
+#include "launcher/testing/harness/report_options.h"
 #include "launcher/tools/run/run_outcome.h"
 
 struct run_report_options {
-    const char *junit, *html; /* paths, or NULL */
-    bool tap, quiet;
+    struct report_options formats;
+    bool quiet;
     bool allows_missed; /* a fault that has not struck does not fail the run */
     pid_t traffic;      /* the process of --traffic, also after it has exited; or 0 */
 };

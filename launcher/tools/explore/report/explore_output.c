@@ -9,11 +9,11 @@
 #include "base/xalloc.h"
 #include "client/shell/terminal.h"
 #include "launcher/protocol/fields.h"
-#include "launcher/system/output_file.h"
 #include "launcher/system/program.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/terminal/wrap.h"
+#include "launcher/testing/scenario/test_report.h"
 #include "os/clock.h"
 
 enum {
@@ -73,39 +73,15 @@ void explore_print_json(json_t *line)
 
 /* --- the text of a finding --- */
 
-static void put_command(struct bytes *b, const struct explore_output *o)
-{
-    for (char **word = o->options->setup.command; word && *word; word++) {
-        if (word > o->options->setup.command) bytes_u8(b, ' ');
-        put_word(b, *word);
-    }
-}
-
-/* Appends the options that choose the faults of a finding, one in each line. */
+/* Appends the options that choose the faults of a finding, each after a blank. */
 static void put_fault_options(struct bytes *b, const struct explored *x)
 {
-    bytes_printf(b, "--only ");
+    bytes_printf(b, " --only ");
     put_quoted(b, x->name);
     for (size_t i = 0; i < x->finding.n_with; i++) {
-        bytes_printf(b, "\n--with ");
+        bytes_printf(b, " --with ");
         put_quoted(b, x->finding.with[i]);
     }
-}
-
-/* Returns a command line with these options, which the caller frees. */
-static char *command_with(const struct explore_output *o, struct slice options)
-{
-    struct bytes b = {0};
-    char *program = program_call("pseudo-cluster");
-    bytes_printf(&b, "%s explore%.*s", program, SLICE_ARG(bytes_slice(&o->repeat)));
-    while (options.len > 0) {
-        struct slice option = slice_take_line(&options);
-        bytes_printf(&b, " %.*s", SLICE_ARG(option));
-    }
-    bytes_printf(&b, " -- ");
-    put_command(&b, o);
-    free(program);
-    return bytes_text(&b);
 }
 
 /* Returns the command line that repeats a finding, which the caller frees. */
@@ -113,7 +89,7 @@ static char *repeating_command(const struct explore_output *o, const struct expl
 {
     struct bytes options = {0};
     put_fault_options(&options, x);
-    char *command = command_with(o, bytes_slice(&options));
+    char *command = again_line(&o->again, bytes_text(&options));
     bytes_free(&options);
     return command;
 }
@@ -181,7 +157,7 @@ static void put_variations(struct bytes *b, const struct defect *d)
 
 static void put_again(struct bytes *b, const struct explore_output *o, const struct defect *d)
 {
-    char *again = command_with(o, bytes_slice(&d->options));
+    char *again = again_line(&o->again, (const char *)d->options.data);
     bytes_printf(b, "  again: %s\n", again);
     free(again);
 }
@@ -333,10 +309,11 @@ static void add_finding(struct explore_output *o, struct defect *d, const struct
     if (d->n_members > 1) return;
     char *again = repeating_command(o, x);
     put_fault_options(&d->options, x);
+    bytes_u8(&d->options, 0);
     put_headline(&d->text, x, formats[o->format].subject, WRAP_COLUMNS);
     finding_put_body(&body, &x->finding);
     wrap_lines(&d->text, bytes_text(&body));
-    if (o->html) d->in_report = explore_report_finding(&o->report, x, again);
+    if (o->reports.html) d->in_report = explore_report_finding(&o->report, x, again);
     bytes_free(&body);
     free(again);
 }
@@ -373,8 +350,8 @@ static bool on_result(void *arg, const struct explored *x)
     if (d && known == ACCEPTS_DEFECT) d->is_accepted = true;
     bool counts = d && !d->is_accepted && known == ACCEPTS_NOTHING;
     if (counts) add_finding(o, d, x);
-    if (o->tap || o->junit) note_test(o, x, !counts);
-    if (o->html) explore_report_result(&o->report, x, counts ? d->in_report : 0);
+    if (o->reports.tap || o->reports.junit) note_test(o, x, !counts);
+    if (o->reports.html) explore_report_result(&o->report, x, counts ? d->in_report : 0);
     if (formats[o->format].has_rows) {
         json_t *line = result_json(o, x, d);
         if (d && !counts) FIELD_SET(line, explored_fields, known, true);
@@ -443,7 +420,7 @@ static void on_progress(void *arg, size_t done, size_t of, int64_t left_us)
 void explore_output_begin(struct explore_output *o)
 {
     o->options->to = (struct explorer){o, on_planned, on_found, on_result, on_alone, on_progress};
-    o->stream = o->tap ? stderr : stdout;
+    o->stream = o->reports.tap ? stderr : stdout;
     o->began_us = o->printed_us = clock_us();
     if (o->format != FORMAT_STEPS && !o->is_replay) progress_begin("running the command without a fault");
 }
@@ -464,29 +441,18 @@ static void put_known(struct bytes *b, const struct explore_output *o)
     }
 }
 
-/* Writes a file if its path is not NULL, and frees the text. Returns false if that fails, which is printed. */
-static bool write_file(const char *path, struct bytes *text)
-{
-    char *why = NULL;
-    bool is_written = !path || output_file_write(path, OUTPUT_FOLDERS_CREATE, text, &why) == 0;
-    if (why) talk_fail(EXIT_FAILED, why);
-    bytes_free(text);
-    return is_written;
-}
-
 static bool write_reports(struct explore_output *o, const struct explore_ending *e)
 {
-    struct bytes tap = {0}, junit = {0}, html = {0}, known = {0};
-    bool has_run = e->summary->has_run;
-    scenario_tap(&tap, o->tests, o->n_tests);
-    if (o->tap && has_run) talk_data(&tap);
-    bytes_free(&tap);
-    scenario_junit(&junit, "explore", NULL, e->summary->took_us, o->tests, o->n_tests);
-    if (o->html) explore_report_end(&html, &o->report, e);
-    put_known(&known, o);
-    bool ok = write_file(has_run ? o->junit : NULL, &junit);
-    ok = write_file(has_run ? o->new_known : NULL, &known) && ok;
-    return write_file(o->html, &html) && ok;
+    struct bytes html = {0}, known = {0};
+    bool ok = true;
+    if (e->summary->has_run) {
+        put_known(&known, o);
+        ok &= report_is_written(
+            report_write_tests(&o->reports, "explore", NULL, e->summary->took_us, o->tests, o->n_tests));
+        ok &= report_is_written(report_write(o->new_known, &known));
+    }
+    if (o->reports.html) explore_report_end(&html, &o->report, e);
+    return report_is_written(report_write(o->reports.html, &html)) && ok;
 }
 
 static void print_unused_known(const struct known *k)
@@ -511,7 +477,7 @@ static void output_free(struct explore_output *o)
     defects_free(&o->defects);
     defects_free(&o->announced);
     bytes_free(&o->unannounced);
-    bytes_free(&o->repeat);
+    bytes_free(&o->again.options);
     bytes_free(&o->fixture.in);
 }
 
@@ -519,7 +485,7 @@ int explore_output_end(struct explore_output *o, const struct explore_summary *s
 {
     struct bytes counts = {0}, command = {0};
     summary_put_counts(&counts, s, o->options->search);
-    put_command(&command, o);
+    if (o->options->setup.command) test_command_put(&command, o->options->setup.command);
     const struct explore_ending end = {bytes_text(&command), s, bytes_text(&counts), exit, why};
     progress_end();
     formats[o->format].end(o, &end);

@@ -5,7 +5,7 @@
 #include <jansson.h>
 #include <stdio.h>
 
-#include "launcher/testing/scenario/scenario.h"
+#include "launcher/testing/harness/report_options.h"
 #include "launcher/tools/explore/explore.h"
 #include "launcher/tools/explore/judge/defects.h"
 #include "launcher/tools/explore/judge/known.h"
@@ -77,10 +77,10 @@ struct explore_output {
     /* Set by the caller. */
     struct explore_options *options;
     enum explore_format format;
-    bool tap;
+    struct report_options reports;
     bool is_replay;                       /* there is no plan to announce */
-    const char *junit, *html, *new_known; /* files, or NULL */
-    struct bytes repeat;                  /* the options that `again:` repeats, each with a blank in front */
+    const char *new_known;                /* a file, or NULL */
+    struct again again;
     struct known known;
     struct steps fixture;
     /* Private. */

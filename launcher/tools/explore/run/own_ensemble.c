@@ -19,7 +19,6 @@
 #include "launcher/system/sandbox.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/tools/explore/explore.h"
-#include "os/process/child.h"
 #include "os/process/loan.h"
 #include "os/process/platform.h"
 
@@ -27,7 +26,7 @@
 
 /* The keepers of ensembles that are being deleted. */
 static struct {
-    pid_t *pids;
+    struct worker *all;
     size_t n;
 } leaving;
 
@@ -36,24 +35,11 @@ static FILE *port_turn;
 
 /* --- the keeper --- */
 
-enum { OWNER_FD = 3, TURN_FD = 4 };
-
-/* Closes all descriptors but these two, which get their fixed numbers. turn is -1 if there is none. */
-static void keep_descriptors(int owner, int turn)
-{
-    if (turn >= 0) turn = fcntl(turn, F_DUPFD, TURN_FD + 1);
-    if (owner != OWNER_FD) dup2(owner, OWNER_FD);
-    if (turn >= 0) dup2(turn, TURN_FD);
-    platform_close_from(turn >= 0 ? TURN_FD + 1 : TURN_FD);
-    fcntl(OWNER_FD, F_SETFD, FD_CLOEXEC);
-    fcntl(TURN_FD, F_SETFD, FD_CLOEXEC);
-}
-
 /* Waits until the former ensemble has released the port. Returns false if this one is no longer needed by then. */
 static bool await_turn(void)
 {
-    while (fcntl(TURN_FD, F_SETLKW, &(struct flock){.l_type = F_WRLCK}) != 0 && errno == EINTR) continue;
-    return poll(&(struct pollfd){OWNER_FD, POLLIN, 0}, 1, 0) == 0;
+    while (fcntl(WORKER_SHARED_FD, F_SETLKW, &(struct flock){.l_type = F_WRLCK}) != 0 && errno == EINTR) continue;
+    return poll(&(struct pollfd){STDIN_FILENO, POLLIN, 0}, 1, 0) == 0;
 }
 
 static void set_variable(void *arg, const char *name, const char *value)
@@ -112,48 +98,35 @@ static void serve(const struct run_setup *setup, struct cluster_handle *e)
     }
     char *line =
         xasprintf("%d\t%d\t%s\t%u:%s", (int)server_of(e), (int)sandbox.holder, e->connect, port, e->cluster.dir);
-    if (send(OWNER_FD, line, strlen(line) + 1, SEND_FLAGS) > 0)
-        lender_serve(listener, OWNER_FD, e->cluster.dir, e->connect);
+    if (send(STDIN_FILENO, line, strlen(line) + 1, SEND_FLAGS) > 0)
+        lender_serve(listener, STDIN_FILENO, e->cluster.dir, e->connect);
     free(line);
     sandbox_close(&sandbox);
 }
 
-__attribute__((noreturn)) static void keep(int fd, const struct run_setup *setup)
+static void keep(void *arg)
 {
+    const struct run_setup *setup = arg;
     struct cluster_handle ensemble;
     char *why = NULL;
-    /* Ctrl-C reaches the whole process group. The ensemble ends when the other side closes the socket. */
-    signal(SIGINT, SIG_IGN);
-    signal(SIGTERM, SIG_IGN);
-    signal(SIGCHLD, SIG_DFL);
-    keep_descriptors(fd, port_turn ? fileno(port_turn) : -1);
-    if (port_turn && !await_turn()) _exit(EXIT_DONE);
+    if (port_turn && !await_turn()) return;
     if (setup->sandbox && sandbox_enter_network(&why) != 0) _exit(talk_fail(EXIT_NO_ENSEMBLE, why));
-    if (cluster_handle_start(&ensemble, setup->globals, setup->ensemble) != 0) _exit(EXIT_NO_ENSEMBLE);
+    if (cluster_handle_start(&ensemble, setup->globals, setup->ensemble) != 0) return;
     serve(setup, &ensemble);
     cluster_handle_close(&ensemble);
-    _exit(EXIT_DONE);
 }
 
-bool own_ensemble_start(struct own_ensemble *e, const struct run_setup *setup)
+bool own_ensemble_start(struct own_ensemble *e, const struct run_setup *setup, char **why)
 {
-    int pair[2];
     *e = (struct own_ensemble){0};
     bool shares_port = setup->ensemble->topology.first_port && !setup->sandbox;
-    if (shares_port && !port_turn) {
-        if (!(port_turn = tmpfile())) return false;
-        fcntl(fileno(port_turn), F_SETFD, FD_CLOEXEC);
+    if (shares_port && !port_turn && !(port_turn = tmpfile())) {
+        *why = xasprintf("cannot create a temporary file: %s", strerror(errno));
+        return false;
     }
-    if (socketpair(AF_UNIX, SOCK_STREAM, 0, pair) != 0) return false;
-    fcntl(pair[0], F_SETFD, FD_CLOEXEC);
-    fflush(NULL);
-    e->keeper = fork();
-    if (e->keeper == 0) keep(pair[1], setup);
-    close(pair[1]);
-    e->fd = pair[0];
-    if (e->keeper > 0) return true;
-    close(e->fd);
-    return false;
+    const struct worker_spec keeper = {
+        .run = keep, .arg = (void *)setup, .cleans_up = true, .shared_fd = port_turn ? fileno(port_turn) : 0};
+    return worker_begin(&e->keeper, &keeper, why);
 }
 
 /* Takes the line of the keeper: the pids of the server and the sandbox, the connect string and the name of the lender.
@@ -170,20 +143,14 @@ static void take_line(struct own_ensemble *e, char *line)
 
 bool own_ensemble_ready(struct own_ensemble *e)
 {
-    enum { STEP = 512 };
-    while (!e->dir && !e->failed) {
-        struct pollfd p = {e->fd, POLLIN, 0};
-        if (poll(&p, 1, 0) <= 0) return false;
-        ssize_t n = read(e->fd, bytes_room(&e->line, STEP), STEP);
-        if (n < 0 && errno == EINTR) continue;
-        if (n <= 0) {
-            e->failed = true;
-            break;
-        }
-        bytes_grew(&e->line, (size_t)n);
-        if (e->line.data[e->line.len - 1] == '\0') take_line(e, (char *)e->line.data);
+    struct bytes *unread = &e->keeper.unread;
+    while (!e->dir && worker_read(&e->keeper, 0)) {
+        const uint8_t *end = memchr(unread->data, '\0', unread->len);
+        if (end) take_line(e, (char *)unread->data);
+        if (end) bytes_consume(unread, (size_t)(end - unread->data) + 1);
     }
-    return true;
+    e->failed = !e->dir && e->keeper.has_closed;
+    return e->dir || e->failed;
 }
 
 /* --- clients --- */
@@ -290,26 +257,25 @@ bool own_ensemble_has_refused_service(const struct own_ensemble *e)
 
 static void count_loans(struct own_ensemble *e)
 {
-    uint8_t event;
-    while (e->dir && poll(&(struct pollfd){e->fd, POLLIN, 0}, 1, 0) > 0 && read(e->fd, &event, 1) == 1)
-        if (event < LENDER_EVENT_COUNT) e->loans.of[event]++;
+    while (worker_read(&e->keeper, 0)) continue;
+    const struct slice events = bytes_slice(&e->keeper.unread);
+    for (int32_t i = 0; e->dir && i < events.len; i++)
+        if (events.p[i] < LENDER_EVENT_COUNT) e->loans.of[events.p[i]]++;
 }
 
 void own_ensemble_end(struct own_ensemble *e)
 {
-    if (e->keeper <= 0) return;
+    if (!e->keeper.pid) return;
     count_loans(e);
     e->was_restarted = has_lost_server(e);
-    close(e->fd);
-    leaving.pids = xrealloc(leaving.pids, (leaving.n + 1) * sizeof *leaving.pids);
-    leaving.pids[leaving.n++] = e->keeper;
-    for (size_t i = 0; i < leaving.n;) {
-        if (child_poll(leaving.pids[i], NULL) == 0)
-            i++;
-        else
-            leaving.pids[i] = leaving.pids[--leaving.n];
+    worker_dismiss(&e->keeper);
+    leaving.all = xrealloc(leaving.all, (leaving.n + 1) * sizeof *leaving.all);
+    leaving.all[leaving.n++] = e->keeper;
+    for (size_t i = leaving.n; i-- > 0;) {
+        if (worker_read(&leaving.all[i], 0) || !leaving.all[i].has_closed) continue;
+        worker_end(&leaving.all[i], 0);
+        leaving.all[i] = leaving.all[--leaving.n];
     }
-    bytes_free(&e->line);
     free(e->dir);
     free(e->connect);
     free(e->record);
@@ -319,8 +285,5 @@ void own_ensemble_end(struct own_ensemble *e)
 
 void own_ensembles_await(void)
 {
-    for (size_t i = 0; i < leaving.n; i++) child_wait(leaving.pids[i]);
-    free(leaving.pids);
-    leaving.pids = NULL;
-    leaving.n = 0;
+    while (leaving.n > 0) worker_end(&leaving.all[--leaving.n], WORKER_NO_LIMIT);
 }

@@ -2,7 +2,6 @@
 #include "launcher/tools/explore/run/pool.h"
 
 #include <assert.h>
-#include <errno.h>
 #include <poll.h>
 #include <stdlib.h>
 
@@ -83,8 +82,8 @@ static void boot_all(struct pool *p, size_t due)
     for (size_t i = 0; i < p->n_slots && ready < most && ready < due; i++) {
         if (p->slots[i].used) continue;
         p->slots[i] = (struct pool_slot){.used = true};
-        if (!run_boot(&p->slots[i].run, &p->o->setup))
-            pool_fail(p, EXIT_NO_ENSEMBLE, xasprintf("cannot start an ensemble: %s", strerror(errno)));
+        char *why = NULL;
+        if (!run_boot(&p->slots[i].run, &p->o->setup, &why)) pool_fail(p, EXIT_NO_ENSEMBLE, why);
         ready++;
     }
 }

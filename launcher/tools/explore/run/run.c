@@ -35,10 +35,10 @@ enum {
     "the server's record of requests is damaged. A test may only append the lines `setup`, `test` and `teardown` to "  \
     "the file $" MARKS_VARIABLE ", and must not overwrite it"
 
-bool run_boot(struct run *r, const struct run_setup *setup)
+bool run_boot(struct run *r, const struct run_setup *setup, char **why)
 {
     *r = (struct run){.setup = setup};
-    return own_ensemble_start(&r->ensemble, setup);
+    return own_ensemble_start(&r->ensemble, setup, why);
 }
 
 static void fail(struct run *r, char *why)
