@@ -27,7 +27,6 @@ int text_file_read(struct bytes *text, const char *file, char **why)
 {
     static const uint8_t gzip[] = {0x1f, 0x8b};
     struct bytes b = {0};
-    bool big_endian;
     bool is_input = strcmp(file, "-") == 0;
     int error = read_within_limit(&b, file, is_input);
     if (error != 0) {
@@ -39,10 +38,9 @@ int text_file_read(struct bytes *text, const char *file, char **why)
     }
     if (b.len >= sizeof gzip && memcmp(b.data, gzip, sizeof gzip) == 0) {
         *why = xasprintf("%s: is compressed; unpack it first: gunzip -c FILE", file);
-    } else if (utf16_begins(b.data, b.len, &big_endian) && !utf16_to_utf8(&b, big_endian)) {
+    } else if (!text_decode(&b)) {
         *why = xasprintf("%s: begins as UTF-16, but the rest is not valid UTF-16; save it as UTF-8", file);
     }
-    if (!*why) bytes_consume(&b, utf8_mark(b.data, b.len));
     const uint8_t *p = b.data ? b.data + b.head : NULL, *end = p ? b.data + b.len : NULL;
     const uint8_t *wrong = *why || !p ? NULL : utf8_find_invalid(p, (size_t)(end - p));
     if (wrong) {

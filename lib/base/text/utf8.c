@@ -100,30 +100,40 @@ bool utf16_begins(const uint8_t *p, size_t len, bool *big_endian)
     return !x != !y && (len < 4 || memchr(p + 2, 0, len - 2));
 }
 
-static uint32_t unit_at(const uint8_t *p, bool big_endian)
+static void put_unit(struct text_decoder *d, struct bytes *out, uint32_t unit)
 {
-    return big_endian ? (uint32_t)p[0] << 8 | p[1] : (uint32_t)p[1] << 8 | p[0];
+    bool is_high = unit >= 0xd800 && unit < 0xdc00, is_low = unit >= 0xdc00 && unit < 0xe000;
+    d->is_malformed |= is_low != (d->high != 0);
+    if (d->high && !is_low) utf8_put(out, d->high);
+    if (!is_high) utf8_put(out, d->high && is_low ? 0x10000 + ((d->high & 0x3ff) << 10) + (unit & 0x3ff) : unit);
+    d->high = is_high ? unit : 0;
 }
 
-bool utf16_to_utf8(struct bytes *b, bool big_endian)
+void text_decoder_put(struct text_decoder *d, struct bytes *out, const uint8_t *p, size_t len)
 {
-    struct bytes out = {0};
-    bool good = b->len % 2 == 0;
-    bytes_room(&out, b->len / 2 * 3 + 1); /* allocated once, because a growing buffer leaves copies in freed memory */
-    for (size_t i = 0; i + 1 < b->len && good; i += 2) {
-        uint32_t c = unit_at(b->data + i, big_endian);
-        if (c >= 0xd800 && c < 0xe000) {
-            uint32_t low = c < 0xdc00 && i + 3 < b->len ? unit_at(b->data + i + 2, big_endian) : 0;
-            good = low >= 0xdc00 && low < 0xe000;
-            c = 0x10000 + ((c & 0x3ff) << 10) + (low & 0x3ff);
-            i += 2;
-        }
-        if (good) utf8_put(&out, c);
+    if (!d->has_begun) d->is_utf16 = utf16_begins(p, len, &d->is_big_endian);
+    d->has_begun = true;
+    d->is_malformed |= d->is_utf16 && len % 2 != 0;
+
+    if (!d->is_utf16) bytes_put(out, p, len);
+    for (size_t i = 0; d->is_utf16 && i + 1 < len; i += 2)
+        put_unit(d, out, d->is_big_endian ? (uint32_t)p[i] << 8 | p[i + 1] : (uint32_t)p[i + 1] << 8 | p[i]);
+}
+
+bool text_decode(struct bytes *b)
+{
+    struct text_decoder d = {0};
+    if (utf16_begins(b->data, b->len, &d.is_big_endian)) {
+        struct bytes out = {0};
+        bytes_room(&out,
+                   b->len / 2 * 3 + 4); /* allocated once, because a growing buffer leaves copies in freed memory */
+        text_decoder_put(&d, &out, b->data, b->len);
+        secret_clear(b->data, b->len);
+        bytes_free(b);
+        *b = out;
     }
-    secret_clear(b->data, b->len);
-    bytes_free(b);
-    *b = out;
-    return good;
+    b->head = utf8_mark(b->data, b->len);
+    return !d.is_malformed && !d.high;
 }
 
 /* n is the length of the sequence, or 0 for an invalid byte. */

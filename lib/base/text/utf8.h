@@ -30,9 +30,18 @@ size_t utf8_mark(const uint8_t *p, size_t len);
 /* Returns true if a text is in UTF-16. It is recognised by its byte-order mark, or by an ASCII character at the
  * beginning. */
 bool utf16_begins(const uint8_t *p, size_t len, bool *big_endian);
-/* Converts a whole text from UTF-16 to UTF-8, and overwrites the old bytes. A byte-order mark stays. Returns false if
- * the text is malformed. */
-bool utf16_to_utf8(struct bytes *b, bool big_endian);
+
+/* Converts a text in UTF-8 or UTF-16 to UTF-8, piece by piece. It begins as zero. */
+struct text_decoder {
+    bool has_begun, is_utf16, is_big_endian;
+    bool is_malformed; /* a surrogate has no partner, or a piece of UTF-16 has an odd length */
+    uint32_t high;     /* the first half of a pair of surrogates, or 0 */
+};
+/* Appends the next piece. Only the last piece may have an odd length. */
+void text_decoder_put(struct text_decoder *d, struct bytes *out, const uint8_t *p, size_t len);
+/* Does the same for a whole text in place, skips its byte-order mark, and overwrites the old bytes of UTF-16. Returns
+ * false if that is malformed. */
+bool text_decode(struct bytes *b);
 
 /* Appends text that is safe to print on a terminal. Line feeds and tabs stay. Other characters that are not printable
  * are escaped: \r, \x1b, \u202e, and \xff for a byte that is not valid UTF-8. */

@@ -28,7 +28,6 @@ static size_t room_for(const char *path)
 
 int text_read(struct bytes *text, const char *path, const char *kind, char **why)
 {
-    bool big_endian;
     *text = (struct bytes){0};
     bytes_room(text, room_for(path)); /* the text may contain passwords, so the buffer must not move */
     int error = file_read(text, path, TEXT_MOST - 1);
@@ -42,10 +41,9 @@ int text_read(struct bytes *text, const char *path, const char *kind, char **why
         fail_with(why, "%s: cannot read: %s; %s", path, strerror(error), file_remedy(error));
     else if (text->len == TEXT_MOST)
         fail_with(why, "%s: larger than 1 MiB, so it is not a valid %s; specify another file", path, kind);
-    else if (utf16_begins(text->data, text->len, &big_endian) && !utf16_to_utf8(text, big_endian))
+    else if (!text_decode(text))
         fail_with(why, "%s: malformed UTF-16; save it as UTF-8", path);
     else {
-        text->head = utf8_mark(text->data, text->len);
         *bytes_room(text, 1) = 0;
         return 0;
     }

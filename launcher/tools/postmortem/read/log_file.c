@@ -12,7 +12,7 @@ enum { CHUNK_BYTES = 256 << 10, LINE_MOST = 512 << 10, EXPORT_MOST_MB = 500 };
 
 struct line_splitter {
     struct logs *logs;
-    bool is_utf16, is_big_endian;
+    struct text_decoder decoder;
     bool is_after_return; /* the last character was a carriage return */
     uint32_t ended_lines;
     struct bytes text; /* decoded, but not passed on yet */
@@ -34,9 +34,7 @@ static void unify_line_ends(struct line_splitter *s, size_t from)
 static void decode_chunk(struct line_splitter *s, const uint8_t *p, size_t len)
 {
     size_t from = s->text.len;
-    if (!s->is_utf16) bytes_put(&s->text, p, len);
-    for (size_t i = 0; s->is_utf16 && i + 1 < len; i += 2)
-        utf8_put(&s->text, s->is_big_endian ? (uint32_t)p[i] << 8 | p[i + 1] : (uint32_t)p[i + 1] << 8 | p[i]);
+    text_decoder_put(&s->decoder, &s->text, p, len);
     unify_line_ends(s, from);
 }
 
@@ -76,7 +74,6 @@ bool log_file_read(struct logs *logs, struct log_source *source, const char *nam
     struct line_splitter s = {.logs = logs};
     uint8_t *chunk = xmalloc(CHUNK_BYTES);
     size_t n = log_source_read(source, chunk, CHUNK_BYTES);
-    s.is_utf16 = n > 0 && utf16_begins(chunk, n, &s.is_big_endian);
     decode_chunk(&s, chunk, n);
     enum log_export export = log_export_of(without_marks(s.text.data, s.text.len), logs->options.dates);
     logs_file_begin(logs, name);
