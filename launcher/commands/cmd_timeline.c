@@ -20,6 +20,7 @@
 #include "launcher/terminal/talk.h"
 #include "launcher/terminal/typed_time.h"
 #include "launcher/terminal/width.h"
+#include "launcher/testing/harness/report_options.h"
 #include "launcher/testing/scenario/test_report.h"
 #include "launcher/testing/services/service_block.h"
 #include "launcher/testing/services/service_wait.h"
@@ -69,8 +70,8 @@ static const struct option_row option_rows[] = {
     OPT_FLAG("brief", &given.brief,
              "print one line for each incident, triggered fault and expired session, and then the state of the servers "
              "and services"),
-    OPT_FILE("html", "FILE", &given.html,
-             "write a web page that replays each incident; if FILE is -, write it to standard output"),
+    OPT_REPORT("html", &given.html,
+               "write a web page that replays each incident; if FILE is -, write it to standard output"),
     OPT_FILE("report", "FILE", &given.html, NULL), /* another name of --html */
     OPT_SHOWN("json", NULL, "print one object per incident"),
     {"samples", NULL, PARAM_TIME, "TIME",

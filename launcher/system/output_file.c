@@ -221,6 +221,13 @@ int output_file_check(const char *name, enum output_folders folders, char **why)
     return error ? cannot_write(name, error, why) : 0;
 }
 
+bool output_file_replaces_content(const char *name)
+{
+    struct stat st;
+    bool has_content = strcmp(name, "-") != 0 && stat(name, &st) == 0 && S_ISREG(st.st_mode) && st.st_size > 0;
+    return has_content && own_output(&st) < 0;
+}
+
 int output_file_open(struct output_file *f, const char *name, enum output_folders folders, char **why)
 {
     *f = (struct output_file){.name = name};

@@ -31,6 +31,8 @@ struct output_file {
 /* Checks that the file can be written, and changes nothing. A command calls it before its work, so that a wrong name
  * costs no time. */
 int output_file_check(const char *name, enum output_folders folders, char **why);
+/* Returns true if writing would replace the content of a regular file. The command's own output is continued. */
+bool output_file_replaces_content(const char *name);
 
 /* Opens the file. For a named pipe, it waits for a reader. After success, call one of the next two functions. */
 int output_file_open(struct output_file *f, const char *name, enum output_folders folders, char **why);

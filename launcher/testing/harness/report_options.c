@@ -1,7 +1,10 @@
 /* Checks and writes the files of reports, and builds the command line that repeats a result. */
 #include "launcher/testing/harness/report_options.h"
 
+#include <fcntl.h>
 #include <stdlib.h>
+#include <strings.h>
+#include <unistd.h>
 
 #include "base/text/quote.h"
 #include "base/xalloc.h"
@@ -10,6 +13,27 @@
 #include "launcher/terminal/talk.h"
 
 /* --- the options --- */
+
+static bool begins_as_report(const char *path)
+{
+    static const char *const beginnings[] = {"<?xml", "<!DOCTYPE", "<html", "<testsuite"};
+    char head[sizeof "<testsuite"] = "";
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    bool is_read = fd >= 0 && read(fd, head, sizeof head - 1) > 0;
+    if (fd >= 0) close(fd);
+
+    for (size_t i = 0; is_read && i < sizeof beginnings / sizeof *beginnings; i++)
+        if (strncasecmp(head, beginnings[i], strlen(beginnings[i])) == 0) return true;
+    return false;
+}
+
+char *report_take_path(const struct option_row *row, const char *value)
+{
+    *(const char **)row->to = value;
+    if (!output_file_replaces_content(value) || begins_as_report(value)) return NULL;
+    return xasprintf("--%s would replace %s, which is no HTML or XML report. Name another file, or delete this one",
+                     row->name, value);
+}
 
 int report_check_path(const char *path)
 {

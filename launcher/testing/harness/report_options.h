@@ -13,7 +13,9 @@ struct report_options {
 };
 
 /* The row of each option that names an HTML or JUnit report. TO is a const char **. */
-#define OPT_REPORT(NAME, TO, HELP) OPT_FILE(NAME, "FILE", TO, HELP)
+#define OPT_REPORT(NAME, TO, HELP) OPT_TYPED(NAME, PARAM_FILE, "FILE", report_take_path, TO, HELP)
+/* Refuses a regular file whose content is no report, unless it is the command's own output. */
+char *report_take_path(const struct option_row *row, const char *value);
 
 /* The rows of a tool that has one test for each fault. */
 #define FAULT_REPORT_ROWS(O, PAGE_HELP)                                                                                \

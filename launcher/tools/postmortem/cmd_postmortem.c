@@ -16,6 +16,7 @@
 #include "launcher/terminal/talk.h"
 
 #include "launcher/terminal/typed_time.h"
+#include "launcher/testing/harness/report_options.h"
 #include "launcher/tools/postmortem/answer/answer.h"
 #include "launcher/tools/postmortem/answer/outage_script.h"
 #include "launcher/tools/postmortem/read/log_source.h"
@@ -32,9 +33,9 @@ static const struct option_row option_rows[] = {
     OPT_TEXT("until", "TIME", &given.until, "explain only problems that began before this time"),
     OPT_FLAG("sessions", &given.sessions, "list each session that has expired"),
     OPT_FLAG("scenario", &given.scenario, "print a script for `run --faults` that reproduces the longest outage"),
-    OPT_FILE("html", "FILE", &given.html,
-             "write the report to FILE as a web page that includes the cited log lines; use - for standard output"),
-    OPT_FILE("report", "FILE", &given.html, "the same as --html"),
+    OPT_REPORT("html", &given.html,
+               "write the report to FILE as a web page that includes the cited log lines; use - for standard output"),
+    OPT_REPORT("report", &given.html, "the same as --html"),
     OPT_FLAG("hide", &given.hide, "replace addresses, host names, paths and session ids with aliases in all output"),
     OPT_FILE(
         "into", "DIR", &given.into,

@@ -50,7 +50,7 @@ class Output(Case):
             shutil.rmtree(self.out)
             os.mkdir(self.out)
             for name in ("private", "private.new", "target", "first"):
-                write(self.path(name), "former")
+                write(self.path(name), "<html>former")
             os.chmod(self.path("private"), 0o600)
             os.symlink("target", self.path("link"))
             os.symlink("made", self.path("dangling"))
@@ -63,7 +63,7 @@ class Output(Case):
                 self.assertRegex(read(self.path(name)), "secret|</html>", name)
             self.assertEqual(stat.S_IMODE(os.stat(self.path("private")).st_mode), 0o600)
             self.assertTrue(os.path.islink(self.path("link")) and os.path.islink(self.path("dangling")))
-            self.assertEqual(read(self.path("private.new")), "former")
+            self.assertEqual(read(self.path("private.new")), "<html>former")
             self.assertEqual(set(os.listdir(self.out)), names | {"made"})
 
     def test_acls_stay(self):
@@ -115,6 +115,27 @@ class Output(Case):
             subprocess.run([program("pseudo-cluster"), "-C", folder, "export", self.path("log")], stdout=log, env=self.env, check=True,
                            timeout=self.limit)
         self.assertRegex(read(self.path("log")), r"(?s)^former\n\{.*secret")
+
+    def test_a_report_replaces_only_a_report(self):
+        log = os.path.join(self.folder, "zk.log")
+        write(log, "2026-01-31 14:30:05,000 INFO <html>\n")
+        os.symlink(log, self.path("link"))
+        tools = (["run", "--faults", "/dev/null"], ["explore"], ["drill"], ["torture", "--recovery"])
+        commands = [[*tool, option] for tool in tools for option in ("--report", "--junit")]
+        for command in [*commands, ["timeline", "--html"], ["postmortem", "--html"], ["postmortem", "--report"]]:
+            for name in (log, self.path("link")):
+                status, _, err = self.pc(None, *command, name)
+                self.assertEqual((status, "would replace" in err), (2, True), command)
+        self.assertIn("INFO", read(log))
+
+        for former in ("", "<?XML?>", "<!doctype html>", "<HTML>", "<testsuites>"):
+            write(self.path("page"), former)
+            self.ok(None, "run", "-n", "1", "--report", self.path("page"), "--", "true")
+            self.assertIn("</html>", read(self.path("page")))
+        with open(log, "a") as out:
+            subprocess.run([program("pseudo-cluster"), "run", "-n", "1", "--report", log, "--", "true"], stdout=out, env=self.env, check=True,
+                           timeout=self.limit)
+        self.assertRegex(read(log), "(?s)^2026.*</html>")
 
     def test_the_early_check_changes_nothing(self):
         status, _, err = self.pc(None, "explore", "--junit", self.path("new/folder/a.xml"), "--report", self.out, "--", "true")
