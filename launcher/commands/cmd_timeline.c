@@ -72,7 +72,6 @@ static const struct option_row option_rows[] = {
              "and services"),
     OPT_REPORT("html", &given.html,
                "write a web page that replays each incident; if FILE is -, write it to standard output"),
-    OPT_FILE("report", "FILE", &given.html, NULL), /* another name of --html */
     OPT_SHOWN("json", NULL, "print one object per incident"),
     {"samples", NULL, PARAM_TIME, "TIME",
      "instead of incidents, print the throughput and latency that the `traffic` command has measured since "

@@ -41,7 +41,7 @@ struct explore_command {
 
 static struct explore_command given = {
     .output.again = {.omitted = " quick faults requests only with jobs timeout for shard separately known write-known "
-                                "report html tap junit record replay steps lanes engine ",
+                                "report tap junit record replay steps lanes engine ",
                      .joins_values = true}};
 
 static char *take_known(const struct option_row *row, const char *value)
@@ -171,7 +171,6 @@ static const struct option_row option_rows[] = {
              "write a file for use with --known. It contains the lines of the current --known file, and one line for "
              "each new defect"),
     FAULT_REPORT_ROWS(given.output.reports, "write a web page that explains each finding and its remedy"),
-    OPT_FILE("html", "FILE", &given.output.reports.html, NULL), /* another name of --report */
     OPT_FILE("record", "FILE", &given.record, "write the requests, output and data of all runs to this file"),
     OPT_FILE("replay", "FILE", &given.replay,
              "print the results from a file that --record wrote; needs no command and no server"),

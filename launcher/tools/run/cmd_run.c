@@ -60,7 +60,6 @@ static const struct option_row option_rows[] = {
     OPT_REPORT("report", &given.report.formats.html,
                "write a web page with the result, a suggested fix, each fault and its effects, and a chart of the load "
                "from --traffic"),
-    OPT_FILE("html", "FILE", &given.report.formats.html, NULL), /* another name of --report */
     OPT_FLAG(
         "tap", &given.report.formats.tap,
         "print the results as TAP 14. The fault script, COMMAND and each `assert` in the script appear as separate "

@@ -50,7 +50,7 @@ struct torture_options {
 enum { SECONDS_MS = 30000, PAIRS_MS = 300000, ROUND_MS = 120000, CLIENTS = 6, RATE = 800 };
 
 static struct torture_options given = {.n = 3, .seed = -1};
-static struct again again = {.omitted = " only faults seconds seed keep jobs junit report html "};
+static struct again again = {.omitted = " only faults seconds seed keep jobs junit report "};
 
 static const struct option_row option_rows[] = {
     {.name = "seconds",
@@ -108,7 +108,6 @@ static const struct option_row option_rows[] = {
                "number of ensembles that run in parallel (default: depends on the number of processors)"),
     OPT_REPORT("junit", &given.reports.junit, "write a JUnit XML file with a test for each trial"),
     OPT_REPORT("report", &given.reports.html, "write a web page with the table of results and a replay of each trial"),
-    OPT_FILE("html", "FILE", &given.reports.html, NULL), /* another name of --report */
     {0}};
 
 enum {

@@ -91,7 +91,7 @@ class Files(Case):
         *rows, end = map(json.loads, out.splitlines())
         self.assertEqual((status, [(row["name"], row.get("mistake")) for row in rows]),
                          (1, [("create /job#:reply lost", "double-write"), ("create /b, 2nd, 1st:reply lost", None)]), err)
-        again = self.replay(path, "--html", page)
+        again = self.replay(path, "--report", page)
         self.assertEqual((again[0], again[1], again[2]["gaps"]), (status, rows, end["gaps"]))
         self.assertIn("/job0000000001", read(page))
         self.assertEqual(self.replay(path, "--ignore", "/job*")[0], 0)
