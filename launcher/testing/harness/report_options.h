@@ -21,7 +21,7 @@ char *report_take_path(const struct option_row *row, const char *value);
 #define FAULT_REPORT_ROWS(O, PAGE_HELP)                                                                                \
     OPT_REPORT("report", &(O).html, PAGE_HELP),                                                                        \
         OPT_FLAG("tap", &(O).tap,                                                                                      \
-                 "print a TAP 14 report, with one test for each fault; other output goes to standard error"),          \
+                 "print a TAP 13 report, with one test for each fault; other output goes to standard error"),          \
         OPT_REPORT("junit", &(O).junit, "write a JUnit XML report, with one test for each fault")
 
 /* Checks that a file can be written, if its path is not NULL. Returns 0, or EXIT_USAGE after printing the error. */

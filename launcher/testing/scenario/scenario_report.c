@@ -1,4 +1,4 @@
-/* Creates the reports of a scenario in the formats TAP 14 and JUnit XML, and escapes the texts of assertions.
+/* Creates the reports of a scenario in the formats TAP 13 and JUnit XML, and escapes the texts of assertions.
  *
  * Sources: the TAP 14 specification at testanything.org (escapes, YAML blocks); GitLab's documentation of unit test
  * reports (it shows the text of a failure, and only the first of several tests with the same name); Jenkins' JUnit
@@ -71,7 +71,8 @@ static void put_yaml(struct bytes *b, const char *text)
 
 void scenario_tap(struct bytes *b, const struct scenario_test *tests, size_t n)
 {
-    bytes_printf(b, "TAP version 14\n1..%zu\n", n);
+    /* Perl's `prove` before 3.48 rejects version 14, and readers of 14 accept 13. */
+    bytes_printf(b, "TAP version 13\n1..%zu\n", n);
     for (size_t i = 0; i < n; i++) {
         const struct scenario_test *t = &tests[i];
         bytes_printf(b, "%sok %zu - ", t->passed ? "" : "not ", i + 1);

@@ -62,8 +62,8 @@ static const struct option_row option_rows[] = {
                "from --traffic"),
     OPT_FLAG(
         "tap", &given.report.formats.tap,
-        "print the results as TAP 14. The fault script, COMMAND and each `assert` in the script appear as separate "
-        "tests. Other output goes to standard error. To read this format, Perl's `prove` needs Test::Harness 3.48"),
+        "print the results as TAP 13. The fault script, COMMAND and each `assert` in the script appear as separate "
+        "tests. Other output goes to standard error"),
     OPT_REPORT("junit", &given.report.formats.junit,
                "write the test results to this file as JUnit XML, with the same tests as --tap"),
     OPT_FLAG("allow-missed-faults", &given.report.allows_missed,

@@ -133,7 +133,7 @@ class Output(Case):
             self.ok(None, "run", "-n", "1", "--report", self.path("page"), "--", "true")
             self.assertIn("</html>", read(self.path("page")))
         with open(log, "a") as out:
-            subprocess.run([program("pseudo-cluster"), "run", "-n", "1", "--report", log, "--", "true"], stdout=out, env=self.env, check=True,
+            subprocess.run([program("pseudo-cluster"), "run", "-q", "-n", "1", "--report", log, "--", "true"], stdout=out, env=self.env, check=True,
                            timeout=self.limit)
         self.assertRegex(read(log), "(?s)^2026.*</html>")
 

@@ -31,7 +31,7 @@ class Scenario(Case):
             "assert leader-changes 0\nkill leader\nwait leader\nassert leader-changes = 1\nassert outage '>' 1us\n"
             "assert running 2\nassert znode '/a & <b>' = absent\n", "--tap", "--junit", junit)
         self.assertEqual(status, 0, err)
-        self.assertEqual(out.splitlines()[:3], ["TAP version 14", "1..6", "ok 1 - leader-changes = 0"])
+        self.assertEqual(out.splitlines()[:3], ["TAP version 13", "1..6", "ok 1 - leader-changes = 0"])
         self.assertNotIn("not ok", out)
         self.assertIn("SIGKILL", err)
         suite = xml.parse(junit).getroot().find("testsuite")

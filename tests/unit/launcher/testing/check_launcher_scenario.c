@@ -29,7 +29,7 @@ TEST(a_report_escapes_what_its_format_reserves)
         {.name = "#1\nnot ok 7 \\", .passed = false, .is = "'\x01\"\nBail out!\n\xff \xef\xbf\xbe'"},
     };
     ck_report(tests, 2,
-              "TAP version 14\n1..2\nok 1 - znode /a = \"<&>\"\nnot ok 2 - \\#1\\\\nnot ok 7 \\\\\n"
+              "TAP version 13\n1..2\nok 1 - znode /a = \"<&>\"\nnot ok 2 - \\#1\\\\nnot ok 7 \\\\\n"
               "  ---\n  message: \"it is '\\\\x01\\\"\\nBail out!\\n\\\\xff \\\\ufffe'\"\n  severity: fail\n  ...\n",
               "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites>\n"
               "  <testsuite name=\"s\" tests=\"2\" failures=\"1\" errors=\"0\" skipped=\"0\" time=\"1.700\">\n"
