@@ -50,6 +50,7 @@ struct readiness {
     struct service_check check;
 
     bool has_other_servers; /* they record no session, so a brief one can be missed */
+    char *unlisted;         /* the error if a server has not listed its clients at the last poll, or NULL */
     char *foreign;          /* names a process outside of the service that has opened a session meanwhile, or NULL */
 };
 
@@ -60,7 +61,8 @@ bool ready_condition_parse(struct ready_condition *c, const char *text, char **w
     if (wrong)
         *why = xstrdup(wrong);
     else
-        c->parsed = condition_parse((int)c->words.count, c->words.list, (struct condition_options){.is_awaited = true}, why);
+        c->parsed =
+            condition_parse((int)c->words.count, c->words.list, (struct condition_options){.is_awaited = true}, why);
     return c->parsed != NULL;
 }
 
@@ -180,6 +182,8 @@ static void look_at_sessions(struct readiness *r, const struct client_census *c)
     if (digest != r->digest) r->changed_us = now_us;
     r->digest = digest;
     r->has_other_servers = c->counts.uncounted.n > 0;
+    free(r->unlisted);
+    r->unlisted = r->has_other_servers ? sessions_problem(&c->sessions) : NULL;
     client_processes_free(&own);
     free(keeper);
 }
@@ -250,8 +254,7 @@ static enum ready_state look(struct readiness *r)
     bool is_up = (!r->needs_session || has_settled(r)) && (!r->condition.parsed || condition_holds(r));
     if (!r->has_check) return is_up ? READY_NOW : READY_NOT_YET;
 
-    if (is_up || r->check.is_running)
-        service_check_poll(&r->check, &r->ensemble->cluster, r->wait->id, r->until_us);
+    if (is_up || r->check.is_running) service_check_poll(&r->check, &r->ensemble->cluster, r->wait->id, r->until_us);
     if (is_up && r->check.state == HEALTH_PASSED) return READY_NOW;
     return is_blocked ? READY_BLOCKED : READY_NOT_YET;
 }
@@ -290,8 +293,7 @@ static void report_end(struct readiness *r, json_t *end)
     bool is_unmet = r->condition.parsed && !condition_holds(r);
     bool has_finished = service_state_of(r->service) == SERVICE_EXITED && !is_unmet;
     service_check_clear(&r->check);
-    if (has_finished && r->has_check)
-        service_check_once(&r->check, &r->ensemble->cluster, r->wait->id, r->until_us);
+    if (has_finished && r->has_check) service_check_once(&r->check, &r->ensemble->cluster, r->wait->id, r->until_us);
 
     if (has_finished && r->check.state != HEALTH_FAILED) {
         if (!r->first_session_us && !r->has_other_servers && !r->condition.parsed && r->needs_session)
@@ -331,6 +333,9 @@ static void report_timeout(const struct readiness *r, json_t *end)
         bytes_printf(&b, "is not ready: ");
         service_check_put_failure(&b, &r->check);
         bytes_printf(&b, "\nThe service has not exited.");
+    } else if (lacks_session && r->unlisted) {
+        bytes_printf(&b, "may or may not have a session: %s. --ready and --lazy need no such list.", r->unlisted);
+        lacks_session = false;
     } else {
         bytes_printf(&b, lacks_session ? "has not opened a session." : "is still changing its znodes or watches.");
     }
@@ -429,6 +434,7 @@ static void readiness_free(struct readiness *r)
     json_decref(r->listing);
     map_free(&r->crashed);
     service_check_clear(&r->check);
+    free(r->unlisted);
     free(r->foreign);
     free(r->unmet);
 }

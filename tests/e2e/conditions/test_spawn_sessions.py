@@ -223,6 +223,15 @@ class Ends(Case):
         self.do("wait znode /a = absent --timeout 5s")
         self.assertNotIn("expire", [incident["kind"] for incident in self.objects(self.at, "timeline")])
 
+    @harness.peers
+    def test_a_server_that_lists_no_clients_disproves_no_session(self) -> None:
+        self.need_apache()
+        self.at = self.cluster("unlisted")
+        self.do("up 1 --engine apache --set 4lw.commands.whitelist=srvr")
+        err = self.fails(5, "spawn a --timeout 2s --", *sample("a"))
+        self.assertEqual(("4lw.commands.whitelist" in err, "has not opened" in err), (True, False), err)
+        self.spawn("b", sample("b"), "--ready", "znode /b")
+
 
 class Restarts(Case):
     @harness.slow
