@@ -40,6 +40,8 @@ main() {
     objects_of launcher/history/losses >"$tmp/losses-objects"
     expect_quiet "the rules for lost writes call nothing that has effects" check_calls "$tmp/losses-objects"
     expect_quiet "the rules for lost writes keep no state of their own" check_state "$tmp/losses-objects"
+    objects_of launcher/history/sessions/session_history.c >"$tmp/sessions-objects"
+    expect_quiet "the account of sessions calls nothing that has effects" check_calls "$tmp/sessions-objects"
     expect_quiet "no folder of the supervisor is crowded" check_sizes "$src"
     expect_quiet "only the core of the supervisor stops and starts servers" check_owner "$src"
     expect_quiet "the stages report a failure as one value" check_failures "$src"

@@ -28,14 +28,15 @@ struct open_line {
 
 struct lost_session {
     int64_t session, lost_us;
+    struct lost_session *earlier;
 };
 
 struct followed_service {
     const char *name;
     struct open_line lines[LINE_KINDS];
-    struct bytes lost;      /* a stack of struct lost_session, some of which have reconnected */
-    int64_t newest_session; /* that has connected last */
-    bool is_pool;           /* it has had several connections at once; otherwise no line waits for a second change */
+    struct lost_session *lost; /* a stack; some of its sessions have reconnected */
+    int64_t newest_session;    /* that has connected last */
+    bool is_pool;              /* it has had several connections at once; otherwise no line waits for a second change */
 };
 
 static void put_line(struct bytes *b, enum line_kind kind, const struct open_line *line)
@@ -101,16 +102,21 @@ static void add_change(struct service_lines *l, struct followed_service *service
     if (!service->is_pool) finish_line(l, service, kind);
 }
 
-/* Returns the latest lost session that has not reconnected, or NULL. It stays on the stack. */
-static const struct lost_session *latest_loss(struct service_lines *l, struct followed_service *service)
+static void pop_loss(struct followed_service *service)
 {
-    for (; service->lost.len > 0; service->lost.len -= sizeof(struct lost_session)) {
-        const struct lost_session *top =
-            (const struct lost_session *)(void *)(service->lost.data + service->lost.len) - 1;
-        const struct session_trail *trail = map_get(&l->history.by_session, (uint64_t)top->session);
-        if (!trail || trail->last.lost_us == top->lost_us) return top;
+    struct lost_session *loss = service->lost;
+    service->lost = loss->earlier;
+    free(loss);
+}
+
+/* Returns the latest lost session that has not reconnected, or NULL. It stays on the stack. */
+static struct lost_session *latest_loss(struct service_lines *l, struct followed_service *service)
+{
+    for (; service->lost; pop_loss(service)) {
+        const struct session_trail *trail = map_get(&l->history.by_session, (uint64_t)service->lost->session);
+        if (!trail || trail->last.lost_us == service->lost->lost_us) break;
     }
-    return NULL;
+    return service->lost;
 }
 
 static void take_change(struct service_lines *l, const struct session_trail *trail)
@@ -123,13 +129,14 @@ static void take_change(struct service_lines *l, const struct session_trail *tra
     }
 
     const struct session_connection *last = &trail->last;
-    const struct lost_session *loss = latest_loss(l, service);
+    struct lost_session *loss = latest_loss(l, service);
     if (last->lost_us) {
         /* A line counts each session once. */
         for (const struct open_line *line = &service->lines[LINE_RECONNECTED]; line < service->lines + LINE_KINDS;
              line++)
             if (line->n > 0 && last->connected_us >= line->first_us) finish_lines(l, service, INT64_MAX);
-        bytes_put(&service->lost, &(struct lost_session){trail->session, last->lost_us}, sizeof *loss);
+        service->lost = xmalloc(sizeof *loss);
+        *service->lost = (struct lost_session){trail->session, last->lost_us, loss};
         add_change(l, service, LINE_LOST, last, 0);
         return;
     }
@@ -144,7 +151,7 @@ static void take_change(struct service_lines *l, const struct session_trail *tra
     } else if (loss) {
         if (!l->history.is_endless) map_put(&l->successors, (uint64_t)loss->session, (void *)trail);
         add_change(l, service, LINE_OPENED, last, loss->lost_us);
-        service->lost.len -= sizeof *loss;
+        pop_loss(service);
     }
 }
 
@@ -191,8 +198,9 @@ void service_lines_free(struct service_lines *l)
 {
     size_t at = 0;
     for (const struct map_slot *slot; (slot = map_next(&l->services, &at));) {
-        bytes_free(&((struct followed_service *)slot->value)->lost);
-        free(slot->value);
+        struct followed_service *service = slot->value;
+        while (service->lost) pop_loss(service);
+        free(service);
     }
     map_free(&l->services);
     map_free(&l->successors);

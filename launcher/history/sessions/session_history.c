@@ -148,7 +148,7 @@ static void take_server_event(struct session_history *h, const struct event_line
     if (!is_signal && !event_ends_connections(event)) return;
 
     list_each_safe(l, &server->connected) {
-        struct session_trail *trail = list_entry(l, struct session_trail, link);
+        struct session_trail *trail = (struct session_trail *)l;
         if (is_signal && !trail->last.signalled_us) trail->last.signalled_us = event->at_us;
         if (event->kind == TRACE_KILLED) lose(h, trail, event->at_us);
         if (!is_signal) disconnect(h, trail, event->at_us);
@@ -161,7 +161,7 @@ static void end_run(struct session_history *h)
     size_t at = 0;
     for (const struct map_slot *slot; (slot = map_next(&h->servers, &at));) {
         struct session_server *server = slot->value;
-        list_each_safe(l, &server->connected) disconnect(h, list_entry(l, struct session_trail, link), h->last_us);
+        list_each_safe(l, &server->connected) disconnect(h, (struct session_trail *)l, h->last_us);
         free(server);
     }
     map_free(&h->servers);
@@ -251,7 +251,10 @@ struct session_trail *session_history_get(struct session_history *h, int64_t ses
 
     if (h->n == h->cap) make_room(h);
     trail = h->all[h->n++] = xmalloc(sizeof *trail);
-    *trail = (struct session_trail){session, .end_event = NO_EVENT, .refusal_event = NO_EVENT, .expiry_event = NO_EVENT,
+    *trail = (struct session_trail){.session = session,
+                                    .end_event = NO_EVENT,
+                                    .refusal_event = NO_EVENT,
+                                    .expiry_event = NO_EVENT,
                                     .last = no_connection};
     list_init(&trail->link);
     map_put(&h->by_session, (uint64_t)session, trail);

@@ -44,6 +44,7 @@ enum session_end {
 };
 
 struct session_trail {
+    struct list link; /* private; must be the first field */
     int64_t session, timeout_ms;
     int64_t opened_us, closed_us;
     int64_t expired_us;   /* a leader has proposed the expiry since the last connection began */
@@ -71,7 +72,6 @@ struct session_trail {
     bool is_withheld; /* its client has not received it */
 
     const struct session_trail *next_changed;
-    struct list link; /* private */
 };
 
 /* Zero-initialised is valid and empty. */

@@ -65,8 +65,14 @@ static struct life life_of(const struct why_scene *s, const struct session_trail
         l.end = trail->end_event;
         l.timeout_ms = FIELD_OR(trace_at(s, l.end), TRACE_SESSION_EXPIRED, timeout, l.timeout_ms);
     }
-    if (trail->last.disconnected_event < l.end)
-        *(trail->last.has_socket_end ? &l.left : &l.cut) = trail->last.disconnected_event;
+
+    size_t gone = trail->last.disconnected_event;
+    if (gone < l.end && trail->last.has_socket_end) l.left = gone;
+    if (gone < l.end && !trail->last.has_socket_end && trace_at(s, gone)->run == trace_at(s, l.attached)->run)
+        l.cut = gone;
+
+    /* Apache ZooKeeper reports no reconnect, so the client may have moved to such a server. */
+    if (l.end == NO_EVENT && s->counts && s->counts->uncounted.n > 0) l.cut = NO_EVENT;
 
     l.name = xasprintf("session 0x%" PRIx64 "%s%s", (uint64_t)l.id, trail->service ? " of service " : "",
                        trail->service ? trail->service : "");
@@ -195,7 +201,7 @@ static void add_client_cause(struct why *w, const struct why_scene *s, const str
                       FIELD(trace_at(s, l->left), any_event, reason)));
         return;
     }
-    if (l->cut != NO_EVENT && trace_at(s, l->cut)->sid == server) {
+    if (l->cut != NO_EVENT) {
         add_cut(w, s, l, ", and the client did not reconnect in time");
         return;
     }
