@@ -91,6 +91,7 @@ static int plan_ensemble(const struct command *self)
     struct cluster_handle_options *e = &given.ensemble;
     command_doubt_settings(self, &e->topology, e->engine);
     if (!e->engine) engine_warn_of_variable(self->name);
+    original.engine = e->engine;
     int exit = original.n ? run_twin(&original, &e->topology, &servers, self->name, false) : EXIT_DONE;
 
     given.has_short_tick = !original.n && !e->topology.tick_ms && !topology_sets(&e->topology, "tickTime");
