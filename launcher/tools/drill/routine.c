@@ -403,12 +403,6 @@ void routine_forget_watch(struct routine *r, const char *pattern)
     }
 }
 
-const char *routine_kind_pattern(const struct routine_item *kind)
-{
-    const char *blank = strchr(kind->key, ' ');
-    return blank ? blank + 1 : "";
-}
-
 bool routine_item_is_expected(const struct routine_item *item)
 {
     switch (item->rule) {

@@ -98,8 +98,6 @@ void routine_free(struct routine *r);
 /* Excuses a later routine from the watches with this pattern. */
 void routine_forget_watch(struct routine *r, const char *pattern);
 
-/* Returns the pattern of the path in the key of a kind, which is "" for an operation without a path. */
-const char *routine_kind_pattern(const struct routine_item *kind);
 /* Returns true if the item is steady or regular, so that a later routine must have it. */
 bool routine_item_is_expected(const struct routine_item *item);
 /* Returns the number of expected items of a rule. */

@@ -227,9 +227,9 @@ static void note_presence(struct waiting *w, const struct sampler *s, const stru
 }
 
 /* The check gets the same time with and without a fault. */
-static void run_check(struct sampler *s, int64_t within_us, struct trial_judgement *j)
+static void run_check(struct sampler *s, struct trial_judgement *j)
 {
-    take_verdict(s->testbed, clock_us() + later(within_us, VERDICT_LEAST_US), j);
+    take_verdict(s->testbed, clock_us() + later(s->testbed->options->within_ms * US_PER_MS, VERDICT_LEAST_US), j);
     sampler_skip_gap(s);
 }
 
@@ -257,12 +257,12 @@ static bool judge_look(struct sampler *s, const struct drill_fault *fault, struc
     /* The check comes first, because it can make the service restore what it needs only on demand. */
     if (options->service.spec.check && !w->checked_us) {
         testbed_report_step("%s: waiting for the check", fault->title);
-        run_check(s, j->within_us, j);
+        run_check(s, j);
         w->checked_us = clock_us();
         return j->differences.n == 0 || j->message || s->testbed->problem;
     }
 
-    int64_t until_us = later(w->settled_us + j->within_us, w->checked_us + ROUTINE_US);
+    int64_t until_us = later(w->settled_us + (options->within_ms * US_PER_MS), w->checked_us + ROUTINE_US);
     if (has_young_surplus(&j->differences)) until_us += ROUTINE_US;
     if (j->differences.n > 0 && s->at_us < until_us) {
         const struct routine_item *item = j->differences.all[0].item;
@@ -296,7 +296,7 @@ struct trial_judgement trial_judge(struct sampler *s, const struct drill_fault *
     struct waiting w = {.began_us = clock_us()};
     w.settled_us = w.began_us + (fault->strikes == STRIKES_PROCESS ? s->testbed->start_took_us : 0);
 
-    struct trial_judgement j = {.within_us = s->testbed->options->within_ms * US_PER_MS};
+    struct trial_judgement j = {0};
     sampler_restart(s);
     while (look(s, &j)) {
         if (s->n_samples > 0) {
@@ -421,5 +421,5 @@ void trial_control(struct sampler *s, const struct routine *before, const struct
     } while (look(s, calm));
     free(behaviours);
 
-    if (spec->check && !calm->message && !s->testbed->problem) run_check(s, j->within_us, calm);
+    if (spec->check && !calm->message && !s->testbed->problem) run_check(s, calm);
 }

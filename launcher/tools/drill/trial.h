@@ -24,7 +24,6 @@ struct trial_judgement {
     int64_t back_us;                        /* from the end of the fault until the routine was back */
     int64_t waited_us;                      /* from the end of the fault until the judgement */
     int64_t age_us;                         /* of the instance that has exited, or else of the oldest one */
-    int64_t within_us;                      /* the time that the check and the routine have got */
 };
 
 void trial_judgement_free(struct trial_judgement *j);
