@@ -7,6 +7,7 @@
 #include "base/text/base64.h"
 #include "base/xalloc.h"
 #include "launcher/protocol/event_line.h"
+#include "launcher/system/secrets.h"
 
 /* A replay cannot derive these gaps from the evidence. They come from the plan and from the course of the runs. */
 static const enum gap stored_gaps[] = {GAP_OTHER_SERVER, GAP_ONLY_COMBINED, GAP_RARE,    GAP_NOT_CHOSEN, GAP_NO_PLACE,
@@ -70,7 +71,9 @@ static json_t *evidence_json(const char *kind, const struct evidence *e)
 /* Steals the reference. Each line is flushed, so that the file of a killed exploration can be replayed. */
 static void write_line(struct recorder *r, json_t *line)
 {
-    json_dumpf(line, r->file, JSON_COMPACT);
+    json_t *masked = secrets_masked_json(line);
+    json_dumpf(masked, r->file, JSON_COMPACT);
+    json_decref(masked);
     fputc('\n', r->file);
     fflush(r->file);
     json_decref(line);

@@ -11,7 +11,7 @@ import sys
 import harness
 import launcher_case
 import sample_service
-from ensemble import wait_for
+from ensemble import program, wait_for
 
 PASSWORD = "ssl.keyStore.password"
 
@@ -118,23 +118,31 @@ class Secrets(Case):
         """Runs a tool whose reports contain its command line. Returns its output."""
         tool, *options = command.split()
         xml, html = self.top / "report.xml", self.top / "report.html"
-        status, out, err = self.pc(None, tool, "--junit", str(xml), "--report", str(html), "--set", f"{PASSWORD}=a<b 'Hidden", *options, *more)
+        status, out, err = self.pc(None, tool, "--junit", str(xml), "--report", str(html), "--set", f"{PASSWORD}=a<b 'hush", *options, *more)
         self.assertEqual(status, code, out + err)
-        self.assertIn(f"--set {PASSWORD}=***", html.read_text())
+        self.assertIn(f"{PASSWORD}=***", html.read_text())
         for file in (xml, html):
-            self.assertNotIn("Hidden'", file.read_text())
+            self.assertNotIn("hush", file.read_text())
         return out
 
     def test_reports_of_run_are_masked(self) -> None:
         script = self.top / "faults.sh"
-        script.write_text(f"set -x\nrestart 1 --set {PASSWORD}=Hidden\\'\nfalse\n")
+        script.write_text(f"set -x\nrestart 1 --set {PASSWORD}=hush\\'\nfalse\n")
         self.assert_masked(1, "run --faults", str(script))
 
     @harness.slow
     def test_reports_of_drill_are_masked_and_its_output_is_not(self) -> None:
         service = [sys.executable, "-B", sample_service.__file__, "a", "crash"]
-        out = self.assert_masked(1, "drill --only session-expired --within 2s --env API_KEY=Hidden' --", *service)
-        self.assertRegex(out, "again: .*API_KEY=Hidden")
+        out = self.assert_masked(1, "drill --only session-expired --within 2s --env API_KEY=hush' --", *service)
+        self.assertRegex(out, "again: .*API_KEY=hush")
+
+    @harness.slow
+    def test_reports_and_the_recording_of_explore_are_masked(self) -> None:
+        recording = self.top / "runs.jsonl"
+        script = '"$0" -server "$ZOOKEEPER_CONNECT" create /a || { echo wrong; exit 1; }'
+        self.assert_masked(1, "explore --record", str(recording), "--", "sh", "-c", script, program("zkcli"))
+        self.assertIn(f"{PASSWORD}=***", recording.read_text())
+        self.assertNotIn("hush", recording.read_text())
 
     def test_up_prints_each_overwritten_line_without_secrets(self) -> None:
         self.do("up 3 --fast")
