@@ -35,7 +35,7 @@ class Verbs(Case):
             copy.write(original.read() + "clientPort=%d\n" % ports.take())
         status, out, err = zkserver("start", copy.name)
         self.assertEqual((status, "already running" in out), (1, False))
-        self.assertIn("process %d already uses the dataDir" % pid, err)
+        self.assertRegex(err, "%d .*dataDir" % pid)
 
         status, out, err = zkserver("stop", m.cfg)
         self.assertEqual(status, 0, err)

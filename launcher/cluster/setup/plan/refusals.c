@@ -210,8 +210,8 @@ bool plan_check_own_folders(const struct member *m, const struct disk *d, const 
     if (!shares_data && !disk_has_folder(others, &d->log)) return true;
 
     const char *key = shares_data ? "dataDir" : "dataLogDir", *path = shares_data ? m->data_dir : m->log_dir;
-    const char *others_key = shares_data ? "dataLogDir" : "dataDir";
-    if (!disk_folder_equal(shares_data ? &d->data : &d->log, shares_data ? &others->data : &others->log))
+    const char *others_key = disk_has_data_dir(others, shares_data ? &d->data : &d->log) ? "dataDir" : "dataLogDir";
+    if (strcmp(key, others_key) != 0)
         return failure_set(f, EXIT_FAILED, "%s: the %s %s is the %s of zoo%d (%s); " SHARING_ADVICE, member_source(m),
                            key, path, others_key, other->id, member_source(other));
     return failure_set(f, EXIT_FAILED, "%s: zoo%d has the same %s %s (%s); " SHARING_ADVICE, member_source(m),

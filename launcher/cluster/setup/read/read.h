@@ -81,8 +81,8 @@ void disk_read_aside(struct disk *d, const struct member *m);
 void disk_free(struct disk *d);
 
 bool disk_has_data(const struct disk *d);
-/* Returns true if both are the same folder, even under different names. */
-bool disk_folder_equal(const struct disk_folder *a, const struct disk_folder *b);
+/* Returns true if the folder is the dataDir of this disk. */
+bool disk_has_data_dir(const struct disk *d, const struct disk_folder *folder);
 /* Returns true if the folder is the dataDir or the dataLogDir of this disk. */
 bool disk_has_folder(const struct disk *d, const struct disk_folder *folder);
 /* Returns "DIR.previous", which the caller frees. DIR may end with "/" or "/.". */

@@ -36,7 +36,7 @@ static struct disk_folder locate(const struct member *m, const char *path)
     return folder;
 }
 
-bool disk_folder_equal(const struct disk_folder *a, const struct disk_folder *b)
+static bool disk_folder_equal(const struct disk_folder *a, const struct disk_folder *b)
 {
     if (strcmp(a->name, b->name) == 0) return true;
     return a->inode != 0 && a->inode == b->inode && a->device == b->device;
@@ -45,6 +45,11 @@ bool disk_folder_equal(const struct disk_folder *a, const struct disk_folder *b)
 bool disk_has_folder(const struct disk *d, const struct disk_folder *folder)
 {
     return disk_folder_equal(&d->data, folder) || disk_folder_equal(&d->log, folder);
+}
+
+bool disk_has_data_dir(const struct disk *d, const struct disk_folder *folder)
+{
+    return disk_folder_equal(&d->data, folder);
 }
 
 bool disk_has_data(const struct disk *d)
