@@ -5,6 +5,7 @@ usage: drill_work.py KIND
   lacks-parent     repeats a multi that gets NoNode
   watches-once     sets its watch only in its first session
   on-demand        reads /limits with a watch when the load has created a file for its instance
+  load             creates that file, and has its own session with a znode and a watch for a second
   late-znode       registers 7 s after it has connected, and only once
   late-session     has a short session, and registers once in a second one that begins 6 s later
   slow-start       needs 8 s to start, and exits when its session has expired
@@ -12,6 +13,7 @@ usage: drill_work.py KIND
   creates-once     exits if its persistent znode exists"""
 import contextlib
 import os
+import pathlib
 import signal
 import sys
 import threading
@@ -72,6 +74,15 @@ def on_demand():
     zk = connect()
     request = os.path.join(os.environ["PSEUDO_CLUSTER_SHARED"], os.environ["PORT"])
     repeat(lambda: os.path.exists(request) and zk.exists("/limits", print), threading.Event())
+
+
+def load():
+    pathlib.Path(os.environ["PSEUDO_CLUSTER_SHARED"], os.environ["PORT"]).touch()
+    zk = connect()
+    zk.create("/load-", ephemeral=True, sequence=True)
+    zk.exists("/of-load", print)
+    time.sleep(1)
+    os._exit(1)
 
 
 def late_znode():

@@ -75,11 +75,12 @@ class Judgement(Case):
 
     @needs.SOCK_DIAG.required
     def test_each_instance_has_its_own_load_and_its_own_watches(self) -> None:
-        load = 'touch "$PSEUDO_CLUSTER_SHARED/$PORT"; pseudo-cluster cli create -e /of-load; exit 1'
+        load = shlex.join(service("load")[1:])
         loaded, lost = self.side_by_side(
             lambda: self.drill("leader-dies", "--instances", "2", "--load", load, "--check", 'test -e "$PSEUDO_CLUSTER_SHARED/$PORT"', *service("on-demand")),
             lambda: self.drill("frozen", "--instances", "2", *service("watches-once"), code=1)["frozen"])
         self.assertEqual([loaded["routine"].get(key) for key in ("sessions", "ephemerals", "watches", "idle")], [2, 0, 2, None])
+        self.assertNotIn("load", loaded["routine"]["routine"])
         self.assertEqual([(d["rule"], d["expected"], d["found"]) for d in lost["differences"]], [("watchers", 2, 1)])
 
     def test_a_slow_start_or_check_gets_its_time(self) -> None:
