@@ -66,7 +66,7 @@ include packaging/local.mk
 
 dist_man_MANS = docs/pseudo-cluster.1 docs/zkcli.1 docs/zkserver.1 docs/zoo.cfg.5
 # Installed as they lie here, for they link to each other.
-nobase_dist_doc_DATA = CONTRIBUTING.md LICENSE README.md confs/zoo_sample.cfg confs/zoo1.cfg confs/zoo2.cfg confs/zoo3.cfg $(PAGES) \
+nobase_dist_doc_DATA = CHANGELOG.md CONTRIBUTING.md LICENSE README.md confs/zoo_sample.cfg confs/zoo1.cfg confs/zoo2.cfg confs/zoo3.cfg $(PAGES) \
 	docs/outage/zk1.log docs/outage/zk2.log docs/outage/zk3.log packaging/RELEASING.md tests/README.md tests/explore/README.md tests/outages/README.md \
 	tests/bench/README.md tests/compared/README.md tests/defects/README.md tests/sim/README.md tests/sim/store/README.md \
 	server/README.md server/store/README.md server/zab/README.md launcher/tools/explore/README.md launcher/tools/postmortem/README.md \
