@@ -245,8 +245,8 @@ static void print_brief(const struct events_log *log, struct cluster_handle *ens
 {
     struct bytes b = {0};
     struct incidents in;
-    json_t *status = control_status(&ensemble->cluster);
-    const struct cluster_status now = cluster_status_of(status);
+    json_t *status = cluster_handle_status(ensemble);
+    const struct cluster_status now = cluster_status_in(status);
     incidents_find(&in, log);
     incidents_put_brief(&b, &in, log, since_us, &now);
     talk_print(&b);
@@ -290,6 +290,7 @@ static int run_timeline(const struct command *self, struct globals *g, int argc,
     exit = recorded_open(g, &ensemble, &log, 0);
     if (exit) return exit;
 
+    ensemble.cluster.only_displays = true;
     char *gap = events_gap(&log);
     if (gap) talk_warning("timeline", "%s", gap);
     free(gap);

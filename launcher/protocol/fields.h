@@ -180,7 +180,6 @@ struct result_line {
     json_t *deferred;     /* after the same: the earlier periods that need a verdict (struct fault_period) */
     json_t *endings;      /* after `flush`: the faults whose --for has not ended (struct status_ending) */
     int64_t test_began_us; /* after `usage`: the start of the current test on a shared ensemble, or 0 */
-    int64_t usage_format; /* after `usage` and `counts`: the USAGE_FORMAT of the supervisor */
     json_t *checking;     /* after `certificate revoked`: the ids of the servers that check revocation */
     json_t *recovered;    /* after `up`: the ids of the servers that it has started with existing data */
     struct hex recovered_zxid; /* the highest zxid of these data */

@@ -2,7 +2,7 @@
  * server/faults writes them, and launcher/cluster/members reads them. Pure.
  *
  * A file is a sequence of records in the byte order of the machine. The supervisor deletes the files at `up` and
- * `reset`. A command reads them only if the supervisor has the same USAGE_FORMAT. */
+ * `reset`. A change of their format raises the launcher's PROTOCOL_NUMBER. */
 #ifndef CONTROL_USAGE_RECORD_H
 #define CONTROL_USAGE_RECORD_H
 
@@ -23,8 +23,6 @@
  * condition has waited in vain. Its number is the start of that connection, by the clock of events. A record
  * USAGE_PROCESS names a process that had received SIGKILL before a fault. */
 #define USAGE_AWAITED "awaited"
-
-enum { USAGE_FORMAT = 3 };
 
 enum usage_kind {
     USAGE_END, /* the rest of the file is unused */

@@ -41,7 +41,7 @@ static void add_connection(struct sessions *s, struct connection c)
 /* --- the reports of zkserver --- */
 
 /* Sends the request `usage` or `counts`. Returns the last line of the answer, a new reference; NULL on failure. */
-static json_t *ask_servers(const struct cluster *cluster, const char *request)
+static json_t *ask_servers(const struct cluster *cluster, const struct cluster_status *status, const char *cmd)
 {
     struct control control;
     char *why = NULL;
@@ -49,27 +49,30 @@ static json_t *ask_servers(const struct cluster *cluster, const char *request)
         free(why);
         return NULL;
     }
-    json_t *end = control_run(&control, OBJECT(any_request, (cmd, request), (timeout_ms, WITHIN_MS)), NULL);
+
+    /* The status has already waited for the silent servers. */
+    json_t *omitted = json_array();
+    servers_each(server, status)
+        if (cluster->only_displays && server->state == SERVER_SILENT)
+            json_array_append_new(omitted, json_integer(server->id));
+
+    json_t *request = OBJECT(usage_request, (cmd, cmd), (timeout_ms, WITHIN_MS), (omitted, omitted));
+    json_t *end = control_run(&control, request, NULL);
     control_close(&control);
     return end;
 }
 
-static bool is_other_release(const json_t *end)
+const struct server_status *sessions_find_unconfirmed(const struct cluster *cluster,
+                                                      const struct cluster_status *status)
 {
-    bool has_result = end && FIELD(end, result_line, exit) != EXIT_REFUSED;
-    return has_result && FIELD(end, result_line, usage_format) != USAGE_FORMAT;
-}
-
-struct counts_check sessions_check_counts(const struct cluster *cluster, const struct cluster_status *status)
-{
-    json_t *end = status->attached ? NULL : ask_servers(cluster, "counts");
-    struct counts_check check = {.is_other_release = is_other_release(end)};
+    json_t *end = status->attached ? NULL : ask_servers(cluster, status, "counts");
+    const struct server_status *unconfirmed = NULL;
     servers_each(server, status) {
         bool is_asked = server_has_role(server) || server->state == SERVER_SILENT;
-        if (is_asked && !numbers_contain(FIELD(end, result_line, reported), server->id)) check.unconfirmed = server;
+        if (is_asked && !numbers_contain(FIELD(end, result_line, reported), server->id)) unconfirmed = server;
     }
     json_decref(end);
-    return check;
+    return unconfirmed;
 }
 
 /* A client without watches sends nothing after a reconnect, until its next ping. Its silence is accepted only if no
@@ -272,8 +275,7 @@ static void find_disconnected(struct sessions *s)
 void sessions_read(struct sessions *s, const struct cluster *cluster, const struct cluster_status *status)
 {
     *s = (struct sessions){.n_listings = status->n, .services = status->services, .leader = status->leader};
-    json_t *end = status->attached ? NULL : ask_servers(cluster, "usage");
-    s->is_other_release = is_other_release(end);
+    json_t *end = status->attached ? NULL : ask_servers(cluster, status, "usage");
     s->test_began_us = FIELD(end, result_line, test_began_us);
     s->origin_us = FIELD(end, committed_result, origin_us);
 

@@ -50,7 +50,6 @@ struct sessions {
     int64_t leader;        /* its id, or NO_SERVER */
     int64_t test_began_us; /* the start of the current test on a shared ensemble, by the clock of events; or 0 */
     int64_t origin_us;     /* the time of the last `up` or `reset`, by the same clock; 0 if it is unknown */
-    bool is_other_release; /* the supervisor has another USAGE_FORMAT */
 };
 
 #define connections_each(c, s)                                                                                         \
@@ -61,12 +60,10 @@ struct sessions {
 void sessions_read(struct sessions *s, const struct cluster *cluster, const struct cluster_status *status);
 void sessions_free(struct sessions *s);
 
-/* The answers of the servers to the question whether the files contain all their requests. */
-struct counts_check {
-    bool is_other_release;                   /* the supervisor has another USAGE_FORMAT */
-    const struct server_status *unconfirmed; /* a server that may have clients and has not confirmed it, or NULL */
-};
-struct counts_check sessions_check_counts(const struct cluster *cluster, const struct cluster_status *status);
+/* Asks the servers whether the files contain all their requests. Returns one that may have clients and has not
+ * confirmed it, or NULL. */
+const struct server_status *sessions_find_unconfirmed(const struct cluster *cluster,
+                                                      const struct cluster_status *status);
 
 /* Returns the error message for the servers with LISTING_FAILED, which the caller frees; NULL if there are none. */
 char *sessions_problem(const struct sessions *s);

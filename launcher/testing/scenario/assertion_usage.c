@@ -234,7 +234,7 @@ static bool has_other_servers(const struct cluster_status *status)
     return status->attached || status->voters > (int64_t)status->n;
 }
 
-static void count_requests(struct counting *c, struct counts_check check)
+static void count_requests(struct counting *c, const struct server_status *unconfirmed)
 {
     usage_each(item, &c->counts.requests) count_item(c, item);
 
@@ -242,8 +242,8 @@ static void count_requests(struct counting *c, struct counts_check check)
     bool has_one_server = only && only->is_first && only->at->state == LISTING_COMPLETE;
     if (has_one_server && connection_is_counted(only, &c->counts)) return;
 
-    if (check.unconfirmed)
-        doubt_for_now(c, xasprintf("%s has not confirmed that it has counted all requests", check.unconfirmed->name));
+    if (unconfirmed)
+        doubt_for_now(c, xasprintf("%s has not confirmed that it has counted all requests", unconfirmed->name));
     if (has_other_servers(c->status))
         doubt(c, INT64_MAX, xstrdup("servers that pseudo-cluster has not started do not count requests"));
     usage_each(gap, &c->counts.uncounted)
@@ -381,14 +381,14 @@ static char *examples_text(struct usage_list *counted, bool shows_single)
 /* Counts the requests after the mark of the filter, or all of them. Returns an exit code. */
 static int read_and_count_requests(struct counting *c, const struct cluster *cluster, char **why)
 {
-    const struct counts_check check = sessions_check_counts(cluster, c->status);
+    const struct server_status *unconfirmed = sessions_find_unconfirmed(cluster, c->status);
     request_counts_free(&c->counts);
     if (!c->filter->mark)
         request_counts_read(&c->counts, c->status->dir);
     else if (request_counts_read_since(&c->counts, c->status->dir, c->filter->mark, why) != 0)
         return EXIT_REFUSED;
 
-    count_requests(c, check);
+    count_requests(c, unconfirmed);
     return EXIT_DONE;
 }
 

@@ -2,12 +2,15 @@
 from __future__ import annotations
 
 import json
+import os
 import pathlib
 import re
 import shlex
+import signal
 import subprocess
 import sys
 
+import harness
 import launcher_case
 import needs
 import recorded
@@ -196,3 +199,30 @@ class Run(launcher_case.Case):
     def test_an_accepted_exit_does_not_end_a_wait(self) -> None:
         script = "pseudo-cluster spawn a --lazy -- true && pseudo-cluster wait znode /none --timeout 300ms"
         self.assertEqual(self.run_script(script)[0], 5)
+
+
+class Frozen(Case):
+    """Each of these requests would wait for the frozen process until a timeout of several seconds."""
+
+    def freeze(self, pid: int) -> None:
+        os.kill(pid, signal.SIGSTOP)
+        self.addCleanup(os.kill, pid, signal.SIGCONT)
+
+    @harness.slow
+    def test_timeline_shows_the_service_of_a_frozen_keeper(self) -> None:
+        self.freeze(self.done(self.at, "spawn", "a", "--", *sample("a"))["service"]["keeper"])
+        self.assertIn(recorded.block_of("a"), self.do("timeline --brief"))
+
+    @harness.slow
+    def test_timeline_asks_a_frozen_server_only_for_its_status(self) -> None:
+        self.do("spawn a --", *sample("a"))
+        report = pathlib.Path(self.at, "run", "usage", "1.report")
+        pid = self.done(self.at, "status")["servers"][0]["pid"]
+        report.unlink(missing_ok=True)
+        self.freeze(pid)
+        self.assertIn(recorded.block_of("a"), self.do("timeline --brief"))
+
+        # The server answers its messages in order, and a request for its sessions would make it write the report.
+        os.kill(pid, signal.SIGCONT)
+        wait_for("an answer", lambda: self.done(self.at, "status")["servers"][0]["state"] == "serving")
+        self.assertFalse(report.exists())

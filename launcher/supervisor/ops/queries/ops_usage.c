@@ -64,8 +64,7 @@ static bool begin_usage(struct op *o, const json_t *request)
 {
     struct supervisor *s = o->supervisor;
     (void)request;
-    FIELDS_SET(o->fields, result_line, (reported, json_array()), (usage_format, USAGE_FORMAT),
-               (test_began_us, s->test_began_us));
+    FIELDS_SET(o->fields, result_line, (reported, json_array()), (test_began_us, s->test_began_us));
     FIELD_SET(o->fields, committed_result, origin_us, s->lineage->origin.at_us);
     o->messages.first = s->message_id + 1;
     for (size_t i = 0; i < s->n; i++)
