@@ -75,17 +75,12 @@ export function ofEnsemble(model) {
 
 const OF_SERVICES = ["kill", "stop", "restart", "pause", "resume"]; // the verbs that accept service:NAME
 
-/**
- * Returns the actions for a service. They are those of a server in the same state that need no option, and `expire`.
- */
+/** Returns the actions for a service. They are those of a server in the same state that need no option, and `expire`. */
 export function ofService(service, model) {
   const target = `service:${service.name}`;
   const all = actionsFor(SERVER, { state: serviceRuns(service) ? service.state : "down" }, model, [target]);
-  const ofProcess = OF_SERVICES.flatMap((verb) => all.filter(({words}) => words === `${verb} ${target}`));
-  return {
-      usual : [...ofProcess, ...(serviceRuns(service) ? [ newAction("Expire session", `expire ${target}`) ] : []) ],
-      groups : []
-  };
+  const ofProcess = OF_SERVICES.flatMap((verb) => all.filter(({ words }) => words === `${verb} ${target}`));
+  return { usual: [...ofProcess, ...(serviceRuns(service) ? [newAction("Expire session", `expire ${target}`)] : [])], groups: [] };
 }
 
 export const ofLink = (a, b, link, model) => ({ usual: actionsFor(LINK, { ...link, faults: link.cut || link.delay ? link : {} }, model, [a.id, b.id]), groups: [] });

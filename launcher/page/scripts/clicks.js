@@ -6,7 +6,7 @@ const DOUBLE_MS = 600; // a second click at the same place within this time belo
 const NEAR = 12; // pixels; a pointer at rest moves less
 
 const places = new Map(); // by panel and command: { x, y, since }
-let last = null;          // the last click on an action, until the user does something else: { x, y, at, words, ran }
+let last = null; // the last click on an action, until the user does something else: { x, y, at, words, ran }
 
 const keyOf = (button) => `${button.closest("section")?.id} ${button.dataset.words}`;
 
@@ -48,10 +48,8 @@ export function refuseClick(event, { words, kind }) {
 
 // A user who has moved the pointer away, or has pressed a key, aims the next click anew.
 for (const type of ["pointermove", "pointerdown"])
-    addEventListener(type,
-                     ({clientX : x, clientY : y}) => last && Math.hypot(last.x - x, last.y - y) > NEAR && (last = null),
-                     {capture : true});
-addEventListener("keydown", () => (last = null), {capture : true});
+  addEventListener(type, ({ clientX: x, clientY: y }) => last && Math.hypot(last.x - x, last.y - y) > NEAR && (last = null), { capture: true });
+addEventListener("keydown", () => (last = null), { capture: true });
 
 // A key that is held down repeats the click.
 addEventListener("keydown", (event) => event.repeat && event.key === "Enter" && event.target.closest?.("button[data-words]") && event.preventDefault(), { capture: true });

@@ -40,25 +40,19 @@ export function showOutcome(text, kind = "") {
   at("outcome").replaceChildren(html("span", { class: kind }, ...lines.slice(1)));
 }
 
-/**
- * @param {string} call The command line prefix.
- * @param {(words: string) => void} runOther Runs an edited line whose command differs from that of its button.
- */
-export function beginCommandBar(call, runOther)
-{
-    const input = at("command");
-    const fitBar = () => document.body.style.setProperty(
-        "--result", `${at("outcome").offsetHeight + 1}px`); // with the border of the bar
-    new ResizeObserver(fitBar).observe(at("outcome"));
-    const lines = () => (shown.run ? [ input.value.trim() ] : shown.lines());
-    at("copy-command")
-        .addEventListener(
-            "click", (event) => copyText(event.currentTarget, lines().map((line) => `${call} ${line}`).join("; ")));
-    at("line").addEventListener("submit", (event) => {
-        event.preventDefault();
-        const line = input.value.trim();
-        if (!line || !shown?.run) return;
-        const isSameCommand = line.split(" ")[0] === shown.lines()[0].split(" ")[0];
-        (isSameCommand ? shown.run : runOther)(line);
-    });
+/** @param {string} call The command line prefix.
+ * @param {(words: string) => void} runOther Runs an edited line whose command differs from that of its button. */
+export function beginCommandBar(call, runOther) {
+  const input = at("command");
+  const fitBar = () => document.body.style.setProperty("--result", `${at("outcome").offsetHeight + 1}px`); // with the border of the bar
+  new ResizeObserver(fitBar).observe(at("outcome"));
+  const lines = () => (shown.run ? [input.value.trim()] : shown.lines());
+  at("copy-command").addEventListener("click", (event) => copyText(event.currentTarget, lines().map((line) => `${call} ${line}`).join("; ")));
+  at("line").addEventListener("submit", (event) => {
+    event.preventDefault();
+    const line = input.value.trim();
+    if (!line || !shown?.run) return;
+    const isSameCommand = line.split(" ")[0] === shown.lines()[0].split(" ")[0];
+    (isSameCommand ? shown.run : runOther)(line);
+  });
 }

@@ -84,13 +84,10 @@ class FollowPanel {
     return withFollow(html("button", { type: "button", class: kind, onclick: () => this.follow(wordsOf(line)) }, label), line, (words) => this.follow(words));
   }
 
-  /**
-   * Runs a command line that begins with `follow`.
-   * @param {string} line
-   */
-  runLine(line)
-  {
-      return this.follow(wordsOf(line).slice(1));
+  /** Runs a command line that begins with `follow`.
+   * @param {string} line */
+  runLine(line) {
+    return this.follow(wordsOf(line).slice(1));
   }
 
   /** Records a request and opens its replay. A later call replaces one that still waits.
@@ -114,8 +111,7 @@ class FollowPanel {
    * @param {?HTMLElement} button The button that has killed the leader. */
   show(way, button) {
     const back = button && html("button", { type: "button", onclick: () => this.show(this.way, null) }, "Show the write without a crash");
-    this.result.replaceChildren(
-        ...(way.interrupted ? [ html("p", {}, ...prose(way.client.says)), drawCopies(way), back ?? "" ] : []));
+    this.result.replaceChildren(...(way.interrupted ? [html("p", {}, ...prose(way.client.says)), drawCopies(way), back ?? ""] : []));
     for (const other of this.kills.querySelectorAll(".kill")) other.classList.toggle("current", other === button);
     this.replay.open(way, { at: way.interrupted ? decisiveStep(way) : 0 });
   }

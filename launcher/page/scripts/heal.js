@@ -1,9 +1,9 @@
-// The button "Heal", which restores a healthy ensemble. While a fault is active, the command `heal` only removes that
-// fault, so the button adds `resume` and `restart` for the servers that need them, and `resume` for paused services.
+// The button "Heal", which restores a healthy ensemble. While a fault is active, the command `heal` only removes that fault, so the
+// button adds `resume` and `restart` for the servers that need them, and `resume` for paused services.
 import { carryOut } from "./actions.js";
 import { showOutcome, withCommands } from "./command_bar.js";
 import { isId, runs } from "./model.js";
-import {pausedServices} from "./services.js";
+import { pausedServices } from "./services.js";
 import { at } from "./show.js";
 
 // A command can wait for the servers that the next command repairs, so the next one starts after this time at the latest.
@@ -21,21 +21,17 @@ function commandFor(verb, model, matches) {
 
 /** The steps in their order. Each returns its command for the present state, or null. */
 const STEPS = [
-    () => "heal",
-    (model) => commandFor("resume", model, ({state}) => state === "paused"),
-    // With a damaged disk, only `heal` starts the servers without a loss.
-    (model) => ([...model.servers.values() ].some(({damage}) => damage)
-                    ? null
-                    : commandFor("restart", model, (server) => !runs(server))),
-    ({cluster}) => (pausedServices(cluster).length > 0
-                        ? `resume ${pausedServices(cluster).map((name) => `service:${name}`).join(",")}`
-                        : null),
+  () => "heal",
+  (model) => commandFor("resume", model, ({ state }) => state === "paused"),
+  // With a damaged disk, only `heal` starts the servers without a loss.
+  (model) => ([...model.servers.values()].some(({ damage }) => damage) ? null : commandFor("restart", model, (server) => !runs(server))),
+  ({ cluster }) => (pausedServices(cluster).length > 0 ? `resume ${pausedServices(cluster).map((name) => `service:${name}`).join(",")}` : null),
 ];
 
 /** Returns true if all servers serve, writes are available, and no fault is active. */
-export const isHealthy = ({servers, leader, stopped, cluster}) =>
-    isId(leader) && !stopped && cluster.broken.length === 0 && pausedServices(cluster).length === 0 &&
-    [...servers.values() ].every(({serving, state}) => serving && state !== "paused");
+export const isHealthy = ({ servers, leader, stopped, cluster }) =>
+  isId(leader) && !stopped && cluster.broken.length === 0 && pausedServices(cluster).length === 0 &&
+  [...servers.values()].every(({ serving, state }) => serving && state !== "paused");
 
 /** Runs the steps, and waits until the ensemble is healthy. Rejects with the error of a command if it does not become healthy. */
 async function heal(model) {

@@ -1,8 +1,8 @@
 // The lanes of an incident: the state of each server over time, the outage of writes, and the events. The time axis has a
 // uniform scale, except for long intervals without events, which are shortened.
-import {isId, serverOf} from "./model.js";
-import {CHARACTER} from "./series.js";
-import {duration, html, plainText, prose, svg} from "./show.js";
+import { CHARACTER } from "./series.js";
+import { isId, serverOf } from "./model.js";
+import { duration, html, plainText, prose, svg } from "./show.js";
 
 // Sizes in pixels. CUT: width of a shortened interval. EDGE: the part of the width before the first event and after the last.
 const [LEFT, RIGHT, TOP, LANE, BAR, CUT, EDGE] = [80, 16, 42, 46, 16, 56, 0.034];
@@ -186,8 +186,5 @@ export function drawLanes(incident) {
 
 /** Lists all events of an incident that have a sentence. */
 export const drawEvents = (incident) =>
-    html("ol", {class : "log"},
-         ...incident.facts.filter((fact) => fact.says)
-             .map((fact) => html("li", {}, html("span", {class : "when"}, offset(fact.t - incident.t)),
-                                 html("b", {}, isId(serverOf(fact)) ? `zoo${fact.sid}` : ""),
-                                 html("span", {}, ...prose(fact.says)))));
+  html("ol", { class: "log" }, ...incident.facts.filter((fact) => fact.says).map((fact) =>
+    html("li", {}, html("span", { class: "when" }, offset(fact.t - incident.t)), html("b", {}, isId(serverOf(fact)) ? `zoo${fact.sid}` : ""), html("span", {}, ...prose(fact.says)))));

@@ -106,28 +106,21 @@ const drawTable = ({ head, rows, decides }) =>
     html("tbody", {}, ...rows.map((row, i) => html("tr", { class: i === decides ? "decides" : "" }, ...row.map((cell) => html("td", {}, String(cell)))))));
 
 const drawSteps = (steps) =>
-    html("details", {}, html("summary", {}, "Commands and their output"),
-         html("pre", {class : "quoted"},
-              steps
-                  .map(({command, output}) =>
-                           `${command.startsWith("client ") ? "" : `$ ${call} `}${command}\n${output.trimEnd()}\n`)
-                  .join("\n")));
+  html("details", {}, html("summary", {}, "Commands and their output"),
+    html("pre", { class: "quoted" }, steps.map(({ command, output }) => `${command.startsWith("client ") ? "" : `$ ${call} `}${command}\n${output.trimEnd()}\n`).join("\n")));
 
-/**
- * Shows the menu of the lessons, or on other pages the button that opens them. play(incident) replays an incident.
- * way: the WayReplay. prefix: the command line prefix.
- */
-export async function beginLessons(play, way, prefix)
-{
-    call = prefix;
-    replays = {incident : play, way};
-    const answer = await (await ask("lessons")).json();
-    lessons = answer.lessons;
-    at("learn").hidden = answer.here;
-    at("lesson").hidden = !answer.here;
-    at("learn").addEventListener("click", (event) => open(event.currentTarget));
-    document.body.classList.toggle("lessons", answer.here);
-    if (!answer.here) return;
-    at("line").querySelector("label").append(" -C …"); // the button "Copy" adds the folder
-    drawMenu();
+/** Shows the menu of the lessons, or on other pages the button that opens them. play(incident) replays an incident. way: the WayReplay.
+ * prefix: the command line prefix. */
+export async function beginLessons(play, way, prefix) {
+  call = prefix;
+  replays = { incident: play, way };
+  const answer = await (await ask("lessons")).json();
+  lessons = answer.lessons;
+  at("learn").hidden = answer.here;
+  at("lesson").hidden = !answer.here;
+  at("learn").addEventListener("click", (event) => open(event.currentTarget));
+  document.body.classList.toggle("lessons", answer.here);
+  if (!answer.here) return;
+  at("line").querySelector("label").append(" -C …"); // the button "Copy" adds the folder
+  drawMenu();
 }

@@ -47,17 +47,7 @@ export function setEnsemble(model, { leader, epoch, stopped_us: stopped, stopped
 }
 
 /** Returns a server with unknown state. */
-export const newServer = (id) => ({
-    id,
-    name : `zoo${id}`,
-    role : "-",
-    state : "down",
-    serving : false,
-    observer : false,
-    leader : null,
-    vote : null,
-    faults : {}
-});
+export const newServer = (id) => ({ id, name: `zoo${id}`, role: "-", state: "down", serving: false, observer: false, leader: null, vote: null, faults: {} });
 
 function setServer(model, server, now) {
   Object.assign(server, now, { lag: null });

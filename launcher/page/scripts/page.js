@@ -1,29 +1,29 @@
 // The main module of the page: receives events, and draws the state, the incidents and the status.
-import {giveUp, newAction, ofCommand, takeAnswer} from "./actions.js";
-import {watchPlaces} from "./clicks.js";
-import {beginCommandBar, withCommands} from "./command_bar.js";
-import {hasElection, hasSteps, showSteps} from "./election.js";
-import {episodesOf} from "./episodes.js";
-import {followTogether} from "./events.js";
-import {beginFollow} from "./follow.js";
-import {beginFrames, requestFrame} from "./frames.js";
-import {beginHeal, isHealthy} from "./heal.js";
-import {drawIncident, lengthOf, readIncidents, saveIncidents} from "./incidents.js";
-import {showLatest} from "./latest.js";
-import {beginLessons} from "./lessons.js";
-import {LogRows} from "./log_rows.js";
-import {describeLosses, hasLoss} from "./losses.js";
-import {electedOf, isId, leaveAll, nearest, newModel, take} from "./model.js";
-import {Panel} from "./panel.js";
-import {presentOf} from "./present.js";
-import {findPage} from "./rejoin.js";
-import {isServiceCrash, pausedServices, showServices} from "./services.js";
-import {countSessions, nameSessions} from "./sessions.js";
-import {at, command, copyText, duration, Gone, html, prose, read, setText} from "./show.js";
-import {Stage} from "./stage.js";
-import {beginStrip, showStrip} from "./strip.js";
-import {beginTraffic, markIncidents, showTraffic, takeTraffic} from "./traffic.js";
-import {Tree} from "./tree.js";
+import { giveUp, newAction, ofCommand, takeAnswer } from "./actions.js";
+import { watchPlaces } from "./clicks.js";
+import { beginCommandBar, withCommands } from "./command_bar.js";
+import { hasElection, hasSteps, showSteps } from "./election.js";
+import { episodesOf } from "./episodes.js";
+import { followTogether } from "./events.js";
+import { beginFollow } from "./follow.js";
+import { beginFrames, requestFrame } from "./frames.js";
+import { beginHeal, isHealthy } from "./heal.js";
+import { drawIncident, lengthOf, readIncidents, saveIncidents } from "./incidents.js";
+import { showLatest } from "./latest.js";
+import { beginLessons } from "./lessons.js";
+import { LogRows } from "./log_rows.js";
+import { describeLosses, hasLoss } from "./losses.js";
+import { electedOf, isId, leaveAll, nearest, newModel, take } from "./model.js";
+import { Panel } from "./panel.js";
+import { presentOf } from "./present.js";
+import { findPage } from "./rejoin.js";
+import { isServiceCrash, pausedServices, showServices } from "./services.js";
+import { countSessions, nameSessions } from "./sessions.js";
+import { Stage } from "./stage.js";
+import { beginStrip, showStrip } from "./strip.js";
+import { Gone, at, command, copyText, duration, html, prose, read, setText } from "./show.js";
+import { beginTraffic, markIncidents, showTraffic, takeTraffic } from "./traffic.js";
+import { Tree } from "./tree.js";
 
 const call = (await (await fetch("call")).text()).trim(); // the command line prefix for this cluster
 const secret = (await (await fetch("secret")).text()).trim();
@@ -53,7 +53,7 @@ function hear(line) {
   const paused = pausedServices(model.cluster).join();
   take(model, line);
   if (pausedServices(model.cluster).join() !== paused) lookAgain(0);
-  if ([ "session-expired", "session-closed" ].includes(line.fact)) tree.dropSession(line.session);
+  if (["session-expired", "session-closed"].includes(line.fact)) tree.dropSession(line.session);
   if (stage.isAutomatic && isNews(line)) stage.stop();
   stage.showCommand(line);
   redraw();
@@ -443,15 +443,13 @@ async function showWhy() {
     if (!connected) return;
     // `why` describes the ensemble, which a paused service does not affect.
     const paused = pausedServices(model.cluster);
-    const listed =
-        [...mergeCauses(why.causes), ...paused.map((name) => ({names : "", text : `service ${name} is paused`})) ];
+    const listed = [...mergeCauses(why.causes), ...paused.map((name) => ({ names: "", text: `service ${name} is paused` }))];
     const causes = listed.map(({ names, text }) => html("li", {}, names ? html("b", {}, `${names}: `) : "", ...prose(text, !names)));
     panel.showStory(listed.map(({ text }) => text));
     const summary = why.well ? html("p", { class: "none" }, "None.") : html("p", {}, ...prose(why.summary, true));
     // The buttons come first, because a long list would push them out of a low window.
     const [buttons, ...commands] = drawRemedies(why);
-    buttons.append(
-        ...panel.drawButtons(paused.map((name) => newAction(`Resume ${name}`, `resume service:${name}`))).children);
+    buttons.append(...panel.drawButtons(paused.map((name) => newAction(`Resume ${name}`, `resume service:${name}`))).children);
     at("causes").replaceChildren(buttons, causes.length > 0 ? html("ul", {}, ...causes) : summary, ...commands, ...why.advice.flatMap(drawAdvice));
   } catch (error) {
     if (connected && !(error instanceof Gone)) at("causes").replaceChildren(html("p", {}, error.message));
@@ -493,8 +491,7 @@ async function updateSessions() {
 }
 
 beginStrip(select);
-beginCommandBar(call,
-                (words) => (/^follow\b/.test(words) ? follower.runLine(words) : panel.run(newAction("Run", words))));
+beginCommandBar(call, (words) => (/^follow\b/.test(words) ? follower.runLine(words) : panel.run(newAction("Run", words))));
 beginHeal(model, () => (stage.stop(), follower.replay.close()));
 beginTraffic(addAction);
 await beginLessons(play, follower.replay, call); // the title depends on it

@@ -10,10 +10,8 @@ function before(incident, ids) {
   for (const id of [...new Set([...ids, ...servers.map((server) => server.id)])].sort((a, b) => a - b))
     model.servers.set(id, { ...newServer(id), ...servers.find((server) => server.id === id) });
   // The role of a server is known only while it serves.
-  const states =
-      [...servers, ...incident.facts.map(({sid, now}) => ({...now, id : sid})) ].filter(({serving}) => serving);
-  for (const server of model.servers.values())
-      server.observer = states.find(({id}) => id === server.id)?.role === "observer";
+  const states = [...servers, ...incident.facts.map(({ sid, now }) => ({ ...now, id: sid }))].filter(({ serving }) => serving);
+  for (const server of model.servers.values()) server.observer = states.find(({ id }) => id === server.id)?.role === "observer";
   setEnsemble(model, ensemble);
   breakLinks(model, cut);
   // Until a server stops serving, the incident assumes that it has the leader's writes. That is unknown if its link to the leader is cut.

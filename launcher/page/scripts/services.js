@@ -1,5 +1,5 @@
 // The services of `spawn`: their list on the live page, and their events in a report.
-import {at, html, prose, setText, timeOfDay} from "./show.js";
+import { at, html, prose, setText, timeOfDay } from "./show.js";
 
 /** @typedef {{name: string, state: string, pid?: ?number, exit?: number, signal?: string, restarts?: number}} Service A row of the status. */
 /**
@@ -11,12 +11,9 @@ import {at, html, prose, setText, timeOfDay} from "./show.js";
  * @param {Service} service */
 export const serviceRuns = ({ state }) => !["down", "exited", "crashed"].includes(state);
 
-/**
- * Returns the names of the paused services in a status.
- * @param {?{services?: Service[]}} cluster
- */
-export const pausedServices = (cluster) =>
-    (cluster?.services ?? []).filter(({state}) => state === "paused").map(({name}) => name);
+/** Returns the names of the paused services in a status.
+ * @param {?{services?: Service[]}} cluster */
+export const pausedServices = (cluster) => (cluster?.services ?? []).filter(({ state }) => state === "paused").map(({ name }) => name);
 
 /** Returns true for an exit of a service that no command has caused, and that has a signal or a status other than 0.
  * @param {ServiceEvent} event */
@@ -78,13 +75,10 @@ const SERVICE_EVENTS_SHOWN = 20; // for each service; the list of incidents has 
 function drawRecordedService(name, events) {
   const crash = events.filter(isServiceCrash).at(-1);
   const omitted = events.length - SERVICE_EVENTS_SHOWN;
-  const rows = events.slice(-SERVICE_EVENTS_SHOWN)
-                   .map((event) => html("tr", {}, html("td", {}, timeOfDay(event.date)),
-                                        html("td", {class : isServiceCrash(event) ? "bad" : null},
-                                             ...prose(event.says?.replace(`service ${name} `, "") ?? ""),
-                                             event.ordered ? ", as expected" : ""),
-                                        html("td", {class : "number"},
-                                             html("a", {href : `#i${event.incident}`}, `incident ${event.incident}`))));
+  const rows = events.slice(-SERVICE_EVENTS_SHOWN).map((event) => html("tr", {},
+    html("td", {}, timeOfDay(event.date)),
+    html("td", { class: isServiceCrash(event) ? "bad" : null }, ...prose(event.says?.replace(`service ${name} `, "") ?? ""), event.ordered ? ", as expected" : ""),
+    html("td", { class: "number" }, html("a", { href: `#i${event.incident}` }, `incident ${event.incident}`))));
 
   return html("div", { "data-service": name }, html("h3", {}, name),
     omitted > 0 ? html("p", { class: "hint" }, `Earlier events: ${omitted}`) : null,

@@ -56,15 +56,10 @@ export function nameServers(ids) {
 /** Returns a sentence as nodes. Commands between backticks are shown as such, and the first letter is a capital, unless it
  * belongs to the name of a server. */
 export const prose = (text, capital = false) =>
-    text.split(/`([^`]+)`/)
-        .map((part, i) => (i % 2                                        ? html("code", {class : "word"}, part)
-                           : capital && i === 0 && !/^zoo\d/.test(part) ? part.charAt(0).toUpperCase() + part.slice(1)
-                                                                        : part));
+  text.split(/`([^`]+)`/).map((part, i) => (i % 2 ? html("code", { class: "word" }, part) : capital && i === 0 && !/^zoo\d/.test(part) ? part.charAt(0).toUpperCase() + part.slice(1) : part));
 
-/**
- * Returns a sentence without the backticks around its commands, for a place that takes only text.
- * @param {string} text
- */
+/** Returns a sentence without the backticks around its commands, for a place that takes only text.
+ * @param {string} text */
 export const plainText = (text) => text.replace(/`([^`]+)`/g, "$1");
 
 /** Copies a text to the clipboard, and shows the result on the button for a moment. */

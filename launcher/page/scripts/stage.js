@@ -1,10 +1,10 @@
 // The diagram with its caption, and the controls that replay an incident on it.
-import {requestFrame} from "./frames.js";
-import {listenToKeys} from "./keys.js";
-import {isId, serverOf} from "./model.js";
-import {Picture} from "./picture.js";
-import {Replay} from "./replay.js";
-import {at, dateAndTime, duration, html, plainText, prose, setText} from "./show.js";
+import { requestFrame } from "./frames.js";
+import { listenToKeys } from "./keys.js";
+import { Picture } from "./picture.js";
+import { Replay } from "./replay.js";
+import { isId, serverOf } from "./model.js";
+import { at, dateAndTime, duration, html, plainText, prose, setText } from "./show.js";
 
 const AUTOMATIC_MOST_MS = 6500; // a replay that starts by itself hides the present diagram for at most this time
 
@@ -75,15 +75,12 @@ export class Stage {
     return document.body.classList.contains("presenting");
   }
 
-  /**
-   * Opens or closes the view for an audience: large text, and only the diagram. Returns false in a report without a
-   * diagram.
-   */
+  /** Opens or closes the view for an audience: large text, and only the diagram. Returns false in a report without a diagram. */
   present() {
-      if (at("stage").hidden) return false;
-      document.body.classList.toggle("presenting");
-      at("present").setAttribute("aria-pressed", String(this.isPresenting()));
-      this.picture.redraw();
+    if (at("stage").hidden) return false;
+    document.body.classList.toggle("presenting");
+    at("present").setAttribute("aria-pressed", String(this.isPresenting()));
+    this.picture.redraw();
   }
 
   /** Closes the view for an audience. Returns false if it is not open, or if the user has opened something in it that must close first. */

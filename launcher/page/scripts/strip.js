@@ -1,7 +1,7 @@
 // The strip of commands on the first screen. Its selection decides which episode all cards explain.
-import {hasOutage} from "./episodes.js";
+import { hasOutage } from "./episodes.js";
 import { hasLoss } from "./losses.js";
-import {at, html, plainText, timeOfDay} from "./show.js";
+import { at, html, plainText, timeOfDay } from "./show.js";
 
 /** @typedef {import("./episodes.js").Episode} Episode */
 
@@ -14,29 +14,23 @@ function effectOf({ incidents }) {
   return incidents.some(hasOutage) ? ["with-outage", "with an outage"] : ["", ""];
 }
 
-/**
- * Returns the numbers that the incidents of an episode have in `timeline`: "#3", "#3–5", or "" without an incident.
- * @param {Episode} episode
- */
-function numbersOf({incidents})
-{
-    const ends = new Set([...incidents.slice(0, 1), ...incidents.slice(-1) ].map(({incident}) => incident));
-    return ends.size > 0 ? `#${[...ends].join("–")}` : "";
+/** Returns the numbers that the incidents of an episode have in `timeline`: "#3", "#3–5", or "" without an incident.
+ * @param {Episode} episode */
+function numbersOf({ incidents }) {
+  const ends = new Set([...incidents.slice(0, 1), ...incidents.slice(-1)].map(({ incident }) => incident));
+  return ends.size > 0 ? `#${[...ends].join("–")}` : "";
 }
 
 /** @param {Episode} episode
  * @param {boolean} isShown */
 function drawEpisode(episode, isShown) {
-    const {key, first, last} = episode;
-    const [kind, effect] = effectOf(episode);
-    const label = plainText(last.command ?? last.what);
-    const story = [...new Set([ first, last ]) ].map(({what}) => plainText(what)).join(", then ");
-    const title = [ `${timeOfDay(last.at)} ${story}`, effect ].filter(Boolean).join("; ");
-    const number = numbersOf(episode) ? html("b", {}, `${numbersOf(episode)} `) : null;
-    return html("li", {},
-                html("button",
-                     {type : "button", class : kind, title, "data-episode" : key, "aria-current" : String(isShown)},
-                     number, label));
+  const { key, first, last } = episode;
+  const [kind, effect] = effectOf(episode);
+  const label = plainText(last.command ?? last.what);
+  const story = [...new Set([first, last])].map(({ what }) => plainText(what)).join(", then ");
+  const title = [`${timeOfDay(last.at)} ${story}`, effect].filter(Boolean).join("; ");
+  const number = numbersOf(episode) ? html("b", {}, `${numbersOf(episode)} `) : null;
+  return html("li", {}, html("button", { type: "button", class: kind, title, "data-episode": key, "aria-current": String(isShown) }, number, label));
 }
 
 /** @type {{episodes?: Episode[], key?: string}} */
@@ -47,7 +41,7 @@ let drawn = {};
  * @param {Episode} [shown] */
 export function showStrip(episodes, shown) {
   if (episodes === drawn.episodes && shown?.key === drawn.key) return;
-  drawn = {episodes, key : shown?.key};
+  drawn = { episodes, key: shown?.key };
 
   /** @type {HTMLElement[]} */
   const items = episodes.map((episode) => drawEpisode(episode, episode.key === shown?.key));

@@ -54,14 +54,9 @@ function drawZnode(znode, watchers, open, alone) {
   const { stat } = znode;
   const rows = [["data", value], ["owner", znode.owner], ["acl", znode.acl?.join(", ")], ["created", `${stat.czxid}, ${time(stat.ctime)}`], ["changed", `${stat.mzxid}, ${time(stat.mtime)}`],
     ["children", `${stat.children}, last changed ${stat.pzxid}`], ["versions", `data ${stat.version}, children ${stat.cversion}, acl ${stat.aversion}`]];
-  const row = html(
-      "details", {"data-path" : znode.path, "data-owner" : znode.owner, open : open.has(znode.path)},
-      html("summary", {}, html("span", {class : "path"}, depth === 0 ? znode.path : znode.path.split("/").at(-1)),
-           html("span", {class : "value"}, short(value)), ...tags.map((tag) => html("span", {class : "tag"}, tag))),
-      html("dl", {},
-           ...rows.filter(([, told ]) => told !== undefined && told !== "")
-               .flatMap(([ name,
-                           told ]) => [html("dt", {}, name), drawField(String(told), Boolean(open.get(znode.path)))])));
+  const row = html("details", { "data-path": znode.path, "data-owner": znode.owner, open: open.has(znode.path) },
+    html("summary", {}, html("span", { class: "path" }, depth === 0 ? znode.path : znode.path.split("/").at(-1)), html("span", { class: "value" }, short(value)), ...tags.map((tag) => html("span", { class: "tag" }, tag))),
+    html("dl", {}, ...rows.filter(([, told]) => told !== undefined && told !== "").flatMap(([name, told]) => [html("dt", {}, name), drawField(String(told), Boolean(open.get(znode.path)))])));
   row.style.marginLeft = `${depth * 18}px`;
   return row;
 }
@@ -91,15 +86,14 @@ export class Tree {
   }
 
   /** Removes the ephemeral znodes of a session that has ended. Under load, the next reading can be late. */
-  dropSession(session)
-  {
-      this.ended.add(session);
-      if (this.ended.size > ENDED_KEPT) this.ended.delete(this.ended.values().next().value);
-      if (this.zxid || this.kept) return;
+  dropSession(session) {
+    this.ended.add(session);
+    if (this.ended.size > ENDED_KEPT) this.ended.delete(this.ended.values().next().value);
+    if (this.zxid || this.kept) return;
 
-      const rows = at("znodes").querySelectorAll(`[data-owner="${CSS.escape(session)}"]`);
-      for (const row of rows) row.remove();
-      if (rows.length > 0) this.due = 0;
+    const rows = at("znodes").querySelectorAll(`[data-owner="${CSS.escape(session)}"]`);
+    for (const row of rows) row.remove();
+    if (rows.length > 0) this.due = 0;
   }
 
   readMore() {
@@ -196,8 +190,7 @@ export class Tree {
   draw([state, ...all], watchers = new Map()) {
     const { find, rows, kept } = this;
     const znodes = kept ? all.filter(({ path }) => isFound(path, find)) : all;
-    const exists = ({owner}) =>
-        this.zxid || kept || !this.ended.has(owner); // the reading may have begun before the end of a session
+    const exists = ({ owner }) => this.zxid || kept || !this.ended.has(owner); // the reading may have begun before the end of a session
     const step = this.steps[Number(at("step").value)];
     const path = step?.path ?? step?.paths?.[0] ?? "";
     const present = this.isServed ? "now" : `from the disk of ${state.server}, not confirmed by a quorum`; // the diagram has the zxid
@@ -208,9 +201,7 @@ export class Tree {
     const open = new Map([...at("znodes").querySelectorAll("details[open]")].map((row) => [row.dataset.path, Boolean(row.querySelector("[data-whole]"))]));
     const told = znodes.length > rows ? "Loading more …" : find && znodes.length === 0 ? "No path contains this text." : "";
     const last = html("p", { class: "hint" }, told);
-    at("znodes").replaceChildren(...znodes.slice(0, rows).filter(exists).map(
-                                     (znode) => drawZnode(znode, watchers.get(znode.path), open, Boolean(find))),
-                                 last);
+    at("znodes").replaceChildren(...znodes.slice(0, rows).filter(exists).map((znode) => drawZnode(znode, watchers.get(znode.path), open, Boolean(find))), last);
     this.end.disconnect();
     if (znodes.length > rows) this.end.observe(last);
     const touched = this.zxid && at("znodes").querySelector(`[data-path="${CSS.escape(path)}"]`);

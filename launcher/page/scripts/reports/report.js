@@ -1,17 +1,16 @@
 // A report: the page with the data of report.h inside, instead of a running ensemble.
-import {showRecorded} from "../chart.js";
-import {withPastTitles} from "../commands.js";
-import {beginFrames} from "../frames.js";
-import {drawIncident} from "../incidents.js";
-import {recordedSeries} from "../series.js";
-import {drawRecordedServices} from "../services.js";
-import {at, copyText, duration, html, plainText, prose, setText} from "../show.js";
-import {Stage} from "../stage.js";
-import {drawVerdict} from "../verdict.js";
-
-import {findMoment, formatMoment, parseMoment} from "./moment.js";
-import {drawOutageReport} from "./outage.js";
-import {drawRecovery, firstCell} from "./recovery.js";
+import { withPastTitles } from "../commands.js";
+import { beginFrames } from "../frames.js";
+import { drawIncident } from "../incidents.js";
+import { findMoment, formatMoment, parseMoment } from "./moment.js";
+import { drawOutageReport } from "./outage.js";
+import { drawRecovery, firstCell } from "./recovery.js";
+import { Stage } from "../stage.js";
+import { showRecorded } from "../chart.js";
+import { recordedSeries } from "../series.js";
+import { drawRecordedServices } from "../services.js";
+import { at, copyText, duration, html, plainText, prose, setText } from "../show.js";
+import { drawVerdict } from "../verdict.js";
 
 const { name, verdict, test, explored, recovery, incidents: recordedIncidents, samples = [] } = JSON.parse(at("recorded").textContent);
 const incidents = withPastTitles(recordedIncidents ?? (recovery && firstCell(recovery)?.incidents) ?? []);
@@ -84,12 +83,8 @@ const drawTest = ({ exit, script_exit: scriptExit, took_us: took, output, script
 
 /** Lists the result of each fault of `explore` or `drill`, with links to the findings. */
 const drawResults = (results) =>
-    html("section", {class : "results"}, html("h2", {}, "All results"),
-         html("table", {class : "rows"},
-              ...results.map(({name : fault, result, finding}) =>
-                                 html("tr", {class : finding ? "finding" : ""},
-                                      html("td", {}, finding ? html("a", {href : `#f${finding}`}, fault) : fault),
-                                      html("td", {}, ...prose(result))))));
+  html("section", { class: "results" }, html("h2", {}, "All results"), html("table", { class: "rows" }, ...results.map(({ name: fault, result, finding }) =>
+    html("tr", { class: finding ? "finding" : "" }, html("td", {}, finding ? html("a", { href: `#f${finding}` }, fault) : fault), html("td", {}, ...prose(result))))));
 
 const findings = (explored?.findings ?? []).map((finding, i) => drawVerdict(finding, `f${i + 1}`));
 const results = explored?.results.length > 0 && drawResults(explored.results);
