@@ -31,7 +31,8 @@ QUICK_TESTS = \
 	tests/sim/check_sim.sh \
 	tests/sim/check_supervisor.sh \
 	tests/sim/check_sweep.sh \
-	tests/unit/launcher/page/check_log_layout.sh tests/unit/launcher/page/check_present.sh tests/unit/launcher/page/check_series.sh
+	tests/unit/launcher/page/check_log_layout.sh tests/unit/launcher/page/check_present.sh tests/unit/launcher/page/check_series.sh \
+	tests/unit/launcher/page/check_service_lines.sh
 PEERS_TESTS = \
 	tests/check_peers.py \
 	tests/lint/check_lint.py \

@@ -2,6 +2,7 @@
 #include <stdbool.h>
 
 #include "launcher/history/cards/card_private.h"
+#include "launcher/history/requests/client_cause.h"
 #include "launcher/protocol/fields.h"
 
 /* The types Step and Card of election.js. Times are in microseconds since the beginning of the incident. */
@@ -19,7 +20,7 @@ struct page_card {
 
 /* The fields that the page gets in addition to those of `timeline --json`. */
 struct page_incident {
-    json_t *card, *replay_card, *syncs;
+    json_t *card, *replay_card, *syncs, *remedies;
 };
 
 /* Returns the steps of a card, which it frees; a new reference. */
@@ -87,9 +88,21 @@ static json_t *recovery_json(const struct card_story *s, bool names_winner)
     return all;
 }
 
+/* Returns the remedies that the lines about services can need, by the key of their cause; a new reference. */
+static json_t *remedies_json(void)
+{
+    static const enum client_cause causes[] = {CAUSE_LOST_SESSION, CAUSE_NO_NEW_SESSION, CAUSE_GAVE_UP};
+    json_t *all = json_object();
+    for (size_t k = 0; k < sizeof causes / sizeof *causes; k++)
+        json_object_set_new(all, client_causes[causes[k]].key, json_string(client_causes[causes[k]].remedy));
+    return all;
+}
+
 void card_add_json(json_t *incident, const struct incident *i, const struct incident *first,
                    const struct incident *last, const struct events_log *log)
 {
+    FIELD_SET(incident, page_incident, remedies, remedies_json());
+
     /* A replay shows only its own incident. If that has an election and a recovery, it explains the election. */
     struct card_story s = card_story_of(FORM_PAGE, i, log);
     bool has_winner = s.has_election && i->epoch > 0;

@@ -2,7 +2,7 @@
 // verbs.
 import { isId, runs } from "./model.js";
 import { serviceRuns } from "./services.js";
-import { ask } from "./show.js";
+import { ask, lastLineOf } from "./show.js";
 
 const verbs = await (await fetch("verbs")).json();
 
@@ -111,7 +111,8 @@ export async function carryOut(words) {
   try {
     const answer = await ask("do", { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify({ words, ticket }) });
     if (!answer.ok) throw new Error((await answer.text()).trim());
-    return await end;
+    // A command that runs in a process of its own answers directly.
+    return answer.status === 202 ? await end : await lastLineOf(answer);
   } finally {
     pending.delete(ticket);
   }

@@ -10,8 +10,10 @@ import { nameServers } from "./show.js";
  */
 /**
  * @typedef {{incident: number, t: number, at: string, kind: string, what: string, over: boolean, writes_stopped: boolean, facts: Event[],
- *   verdict: ?{text: string, cause?: string, remedy?: string}, writes: {fate: string, session: string}[], outages: {text: string}[]}} Incident
- *   An object of `timeline --json`.
+ *   verdict: ?{text: string, cause?: string, remedy?: string}, writes: {fate: string, session: string}[],
+ *   outages: {text: string, since_us: number, lasted_us: ?number}[], sessions?: import("./service_lines.js").Session[],
+ *   remedies?: Record<string, string>}} Incident
+ *   An object of `timeline --json`, with the fields for the page.
  */
 /**
  * @typedef {{t: number, at: Date, what: string, command?: string, armed?: string, step?: number, isByTimer?: boolean}} Action

@@ -2,6 +2,7 @@
 import { withPastTitles } from "./commands.js";
 import { drawEvents, drawLanes, isLeaderless } from "./lanes.js";
 import { drawLossBadge, lossesIn } from "./losses.js";
+import { connectionLosses, lossesByService, serviceLine } from "./service_lines.js";
 import { ask, dateAndTime, duration, html, prose, read, throwIfFailure, timeOfDay, rememberOpen } from "./show.js";
 
 /** The phases of an election, each with its end, as `help timeline` explains them. */
@@ -42,12 +43,13 @@ export function drawIncident(incident, replay, { lasts = false, opened, follow }
   const length = lengthOf(incident, lasts);
   const losses = lossesIn(incident);
   const sentences = lasts ? [] : incident.says.filter((text) => text.replace(" were ", " ") !== length); // the badge has the length
+  const ofServices = [...lossesByService(connectionLosses(incident))].map(([name, own]) => html("li", {}, `service ${name} ${serviceLine(name, own).text}`));
   const button = html("button", { type: "button", class: "replay", "aria-label": `Replay incident ${number}`, "data-incident": number, onclick: () => replay(incident) }, "Replay");
   return html("li", { id: `i${number}`, class: incident.writes_stopped || lasts ? "stopped" : "" },
     html("div", { class: "line" }, html("a", { href: `#i${number}`, "aria-label": `Incident ${number}` }, String(number)), html("time", { datetime: incident.at, title: incident.at }, timeOf(incident)), html("strong", {}, ...prose(incident.what)),
       drawLossBadge(losses), html("span", { class: lasts ? "length badge bad" : "length badge" }, length), button),
     incident.writes_stopped ? drawPhases(incident) : null,
-    html("ul", { class: "told" }, ...sentences.map((text) => html("li", { class: losses.some((loss) => loss.text === text) ? "loss" : null }, ...prose(text)))),
+    html("ul", { class: "told" }, ...sentences.map((text) => html("li", { class: losses.some((loss) => loss.text === text) ? "loss" : null }, ...prose(text))), ...ofServices),
     drawWrites(incident, follow),
     drawDetails(incident, opened));
 }

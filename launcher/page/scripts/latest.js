@@ -3,6 +3,7 @@ import { hasOutage } from "./episodes.js";
 import { lengthOf } from "./incidents.js";
 import { describeLosses, hasLoss, lossesIn } from "./losses.js";
 import { isLost } from "./model.js";
+import { describeClients } from "./service_verdict.js";
 import { drawServiceOutput, isServiceCrash } from "./services.js";
 import { isOfService, withServices } from "./sessions.js";
 import { at, duration, html, prose, timeOfDay } from "./show.js";
@@ -12,6 +13,7 @@ import { drawChange } from "./verdict.js";
 /** @typedef {import("./episodes.js").Episode} Episode */
 /** @typedef {import("./episodes.js").Incident} Incident */
 /** @typedef {import("./present.js").State} State */
+/** @typedef {ReturnType<typeof describeClients>} Clients */
 
 const card = /** @type {HTMLElement} */ (at("latest"));
 
@@ -32,19 +34,27 @@ function describeDueElection({ servers, leader, stopped, cluster }) {
   return isAlone ? `the leader steps down ${limit}` : "";
 }
 
+/** Returns true if the verdict of an incident is only about the connection or the end of one session.
+ * @param {Incident} incident */
+function isAboutSession({ verdict, facts, writes }) {
+  const hasInterruptedRequest = writes.length > 0 || facts.some(({ fact }) => fact === "hit");
+  return verdict?.cause === "lost-session" || (verdict?.cause === "lost-connection" && !hasInterruptedRequest);
+}
+
 /** Returns the sentences about the effect of an incident on clients. An outage that lasts affects every client, even if no server has
  * reported a request.
  * @param {Incident} incident
  * @param {State} present
- * @param {boolean} isLast The state of the ensemble results from this incident. */
-function describeEffect(incident, present, isLast) {
+ * @param {boolean} isLast The state of the ensemble results from this incident.
+ * @param {boolean} hasLines The card has lines about the clients, which replace a verdict about one session. */
+function describeEffect(incident, present, isLast, hasLines) {
   const { verdict, over, outages, kind } = incident;
   const { all = 0, counted, running = 0, needed = 0 } = present.cluster?.quorum ?? {};
   const lasts = !over && Boolean(present.stopped);
   const cause = running < needed ? `there is no quorum (${running} of ${all} ${counted} run, ${needed} needed)` : outages.at(-1)?.text;
   const crashes = incident.facts.filter((event) => isServiceCrash(event) && event.t !== incident.t).map(({ says }) => says ?? "");
   const effects = [lasts && cause ? `No client can write, because ${cause}` : "", ...new Set(crashes),
-    withServices(verdict?.text ?? "")].filter(Boolean);
+    hasLines && isAboutSession(incident) ? "" : withServices(verdict?.text ?? "")].filter(Boolean);
   const isAboutService = kind.startsWith("service");
   const none = kind === "boot" ? "Inject a fault. This card then shows what happened to the requests of your service, and what to change"
     : `the servers have reported no effect on a client${over ? "" : " yet"}`;
@@ -52,7 +62,7 @@ function describeEffect(incident, present, isLast) {
   const losses = present.cluster?.lost_writes;
   const lost = isLast && !hasLoss(incident) ? describeLosses(losses ? [losses] : []) : "";
   return [
-    ...(effects.length > 0 || isAboutService ? effects : [none]),
+    ...(effects.length > 0 || isAboutService || hasLines ? effects : [none]),
     lost && `From an earlier incident: ${lost.replace("At least", "at least")}`,
     isLast ? describeDueElection(present) : "",
   ].filter(Boolean);
@@ -81,15 +91,22 @@ function describeExitDelay({ first, previous, incidents }) {
 /** Returns the texts of the card.
  * @param {Episode} episode
  * @param {State} present
- * @param {boolean} isLast */
-function describe(episode, present, isLast) {
+ * @param {boolean} isLast
+ * @param {Clients} clients */
+function describe(episode, present, isLast, { lines, otherCount }) {
   const { first, last, incidents } = episode;
   const outage = incidents.filter(hasOutage).at(-1);
   // The verdict of an exit would describe another client, which the previous fault has disconnected.
   const delay = describeExitDelay(episode);
   const judged = incidents.find(hasLoss) ?? (delay ? outage : (incidents.find(({ verdict }) => verdict) ?? outage ?? incidents.at(0)));
   const { service = "", output = "" } = incidents.flatMap(({ facts }) => facts).filter(isServiceCrash).at(-1) ?? {};
+
+  // The verdict of the incident names the session of a single client. Its remedy would blame each service, whatever that has done.
+  const hasLines = lines.length > 0 || otherCount > 1;
+  const general = judged && !(lines.length > 0 && isAboutSession(judged)) ? remedyOf(judged) : "";
+  const remedies = new Set([general, ...lines.map(({ cause = "" }) => incidents[0]?.remedies?.[cause])].filter(Boolean));
   return {
+    hasLines,
     crash: { service, output },
     title: describeLosses(incidents.flatMap(lossesIn)) || (isLast ? "Verdict" : "Earlier incident"),
     isLoss: incidents.some(hasLoss),
@@ -98,9 +115,24 @@ function describe(episode, present, isLast) {
     headline: last.what,
     length: outage?.over ? lengthOf(outage, false) : "", // the header shows an outage that lasts
     isDiscarded: judged !== undefined && judged.writes.length > 0 && judged.writes.every(({ fate }) => fate === "discarded"),
-    effect: [...(last === first ? [] : [`Before that: ${first.what}`]), delay, ...(judged ? describeEffect(judged, present, isLast) : [])].filter(Boolean),
-    remedy: judged ? remedyOf(judged) : "",
+    effect: [...(last === first ? [] : [`Before that: ${first.what}`]), delay, ...(judged ? describeEffect(judged, present, isLast, hasLines) : [])].filter(Boolean),
+    remedy: [...remedies].join(" "),
   };
+}
+
+const clientList = html("ul", { class: "clients" });
+
+/** Updates the lines about the clients in their place, because their durations change while the user reads or clicks the card.
+ * @param {Clients} clients */
+function showClientLines({ lines, others }) {
+  const items = lines.map(({ name, text, cause }) => html("li", { class: cause ? "bad" : null, "data-service": name }, html("b", {}, name), ` ${text}`));
+  if (others) items.push(html("li", {}, ...prose(others)));
+  for (const [i, item] of items.entries()) {
+    const old = clientList.children[i];
+    if (!old) clientList.append(item);
+    else if (!old.isEqualNode(item)) old.replaceWith(item);
+  }
+  while (clientList.children.length > items.length) clientList.lastChild.remove();
 }
 
 let drawn = "";
@@ -109,14 +141,17 @@ let drawn = "";
  * @param {Episode} episode
  * @param {State} present
  * @param {boolean} isLast No episode follows it.
+ * @param {number} now By the clock of events.
  * @param {() => HTMLElement} drawReplayButton Is called if the episode has an outage that has ended. */
-export function showLatest(episode, present, isLast, drawReplayButton) {
-  const texts = describe(episode, present, isLast);
-  const key = JSON.stringify([episode.key, texts]);
+export function showLatest(episode, present, isLast, now, drawReplayButton) {
+  const clients = describeClients(episode.incidents, present, now);
+  const texts = describe(episode, present, isLast, clients);
+  const key = JSON.stringify([episode.key, texts, clients.lines.length]);
+  showClientLines(clients);
   if (key === drawn) return;
   drawn = key;
 
-  const { title, isLoss, time, command, headline, length, isDiscarded, effect, remedy, crash } = texts;
+  const { title, isLoss, time, command, headline, length, isDiscarded, effect, hasLines, remedy, crash } = texts;
   const heading = html("h2", {}, `${title} `, html("time", {}, time), " ", command ? html("code", { class: "word" }, command) : null);
   const marks = [length ? html("span", { class: "badge" }, length) : null, " ", isDiscarded ? html("span", { class: "discard" }, "write discarded") : null];
   card.classList.toggle("with-loss", isLoss);
@@ -124,6 +159,7 @@ export function showLatest(episode, present, isLast, drawReplayButton) {
     html("div", { class: "title" }, heading, length ? drawReplayButton() : null),
     html("p", { class: "headline" }, ...prose(headline), " ", ...marks),
     html("p", { class: "effect" }, ...effect.flatMap((text) => prose(`${text}. `, /^(the|session|service|disconnected) /.test(text)))),
+    hasLines ? clientList : "",
     remedy ? drawChange(remedy) : "",
     crash.output ? drawServiceOutput(crash.service, crash.output) : "");
   card.querySelector("pre")?.scrollTo(0, 1e6); // an error is at the end of the output

@@ -1,5 +1,5 @@
 // The state of the ensemble. Each line of the supervisor contains it (`now`, `ensemble`), live and in a replay; only the
-// sessions and the partitioned links are computed here. Pure.
+// partitioned links are computed here. Pure.
 
 /** Returns true for the id of a server, which can be 0. */
 export const isId = (id) => typeof id === "number";
@@ -27,7 +27,15 @@ export function take(model, line) {
   if (line.ensemble) setEnsemble(model, line.ensemble);
   const server = model.servers.get(serverOf(line));
   if (server && line.now) setServer(model, server, line.now);
+  takeConnections(model, line);
   events[line.fact]?.(model, line);
+}
+
+/** Copies the changes of sessions that the launcher has added to an event. */
+function takeConnections({ sessions }, { session, connection, ends_connections: endsAll, sid }) {
+  if (connection?.ended) sessions.delete(session);
+  else if (connection) sessions.set(session, connection.server);
+  if (endsAll) for (const [other, server] of sessions) if (server === sid) sessions.set(other, null);
 }
 
 function takeCluster(model, line) {
@@ -52,14 +60,13 @@ export const newServer = (id) => ({ id, name: `zoo${id}`, role: "-", state: "dow
 function setServer(model, server, now) {
   Object.assign(server, now, { lag: null });
   if (now.serving) server.observer = now.role === "observer";
-  if (runs(server)) return;
-  server.highest = null;
-  for (const [session, at] of model.sessions) if (at === server.id) model.sessions.set(session, null);
+  if (!runs(server)) server.highest = null;
 }
 
 /** Sets all servers to "down", because the supervisor has exited. */
 export function leaveAll(model) {
   for (const server of model.servers.values()) setServer(model, server, { state: "down", role: "-", serving: false, leader: null, vote: null });
+  for (const session of model.sessions.keys()) model.sessions.set(session, null);
   model.leader = null;
   if (model.cluster) model.cluster = { ...model.cluster, quorum: { ...model.cluster.quorum, running: 0 } };
 }
@@ -76,11 +83,6 @@ const events = {
   serving: takeZxid,
   "first-commit": takeZxid,
   fault: (model, line) => breakLinks(model, line.cut),
-  "session-opened": (model, line) => model.sessions.set(line.session, line.sid),
-  "session-resumed": (model, line) => model.sessions.set(line.session, line.sid),
-  "session-left": (model, line) => model.sessions.get(line.session) === line.sid && model.sessions.set(line.session, null),
-  "session-closed": (model, line) => model.sessions.delete(line.session),
-  "session-expired": (model, line) => model.sessions.delete(line.session),
 };
 
 /** Sets the partitioned links. Each element of cut is [from, to]. As in the status, a healthy server has no key in `faults`. */

@@ -17,6 +17,7 @@ import { electedOf, isId, leaveAll, nearest, newModel, take } from "./model.js";
 import { Panel } from "./panel.js";
 import { presentOf } from "./present.js";
 import { findPage } from "./rejoin.js";
+import { readEphemerals, takeServiceIncidents } from "./service_verdict.js";
 import { isServiceCrash, pausedServices, showServices } from "./services.js";
 import { countSessions, nameSessions } from "./sessions.js";
 import { Stage } from "./stage.js";
@@ -76,12 +77,14 @@ function outdatesWay({fact, t})
 
 /** The events of sessions that change the incidents or their verdicts. */
 const AFFECTING = ["session-expired", "session-refused", "session-resumed"];
+const AFFECTING_SERVICES = ["session-opened", "session-left"]; // these do so only while there are services
 
 function tell(line) {
   const quiet = line.fact.startsWith("session-");
   feed = [...feed.slice(-40), line];
   if (!stage.replay && !quiet) stage.caption(line);
-  if (!quiet || AFFECTING.includes(line.fact)) lookAgain(["write", "unavailable", "serving", "snapshot"].includes(line.fact) ? 250 : 900);
+  const affectsService = model.cluster?.services?.length > 0 && AFFECTING_SERVICES.includes(line.fact);
+  if (!quiet || affectsService || AFFECTING.includes(line.fact)) lookAgain(["write", "unavailable", "serving", "snapshot"].includes(line.fact) ? 250 : 900);
 }
 
 /** Updates the incidents and the status in at most `ms`. More events do not delay it, so the page stays up to date while there are many. */
@@ -224,7 +227,7 @@ function showEpisode() {
   const episode = shownEpisode();
   showStrip(episodes, episode);
   if (!episode || !present.cluster) return;
-  showLatest(episode, present, episode === episodes.at(-1), () => drawReplayButton(() => outageOf(shownEpisode())));
+  showLatest(episode, present, episode === episodes.at(-1), moment, () => drawReplayButton(() => outageOf(shownEpisode())));
 
   const { replay } = stage;
   const explained = episode.incidents.findLast(hasElection) ?? episode.incidents.findLast(hasSteps);
@@ -399,6 +402,7 @@ async function showIncidents() {
     at("pace").hidden = model.cluster.attached || !incidents.some(({ elections, marks }) => elections > 0 && marks.established_us < QUICK_US);
     markIncidents(incidents);
     recent = incidents;
+    takeServiceIncidents(incidents.toReversed());
     logs.takeIncidents(incidents);
     offer(incidents);
     playNewElection(incidents);
@@ -498,6 +502,7 @@ await beginLessons(play, follower.replay, call); // the title depends on it
 followTogether(listen);
 setInterval(() => (showMoment(), present.cluster && panel.show(), requestFrame()), 200);
 setInterval(watchPlaces, 100);
+setInterval(() => connected && readEphemerals(model), 500); // also in a hidden tab, because the fault can come from a terminal
 setInterval(() => document.hidden || !connected || logs.look(), 200);
 setInterval(() => document.hidden || !connected || (updateSessions(), tree.look(), panel.readOutput()), 1000);
 setInterval(() => document.hidden || !connected || at("causes").matches(":hover, :focus-within") || showWhy(), 10000); // it contains durations

@@ -13,11 +13,13 @@ import { isId, lagOf, linkOf, runs, zxidOf } from "./model.js";
  *   disk: its log in the reading. */
 /** @typedef {{leader: number, first: string, last: string}} Loss */
 /**
- * @typedef {{attached?: unknown, sync_limit_ms?: number, servers: {id: number, zxid: ?string}[],
+ * @typedef {{attached?: unknown, sync_limit_ms?: number, broken: unknown[], services?: import("./services.js").Service[],
+ *   servers: {id: number, zxid: ?string}[],
  *   lost_writes?: {losses: Loss[], count: number, exact: boolean},
  *   quorum: {all: number, counted: string, running: number, needed: number}}} Cluster The last status.
  */
-/** @typedef {{servers: Map<number, Server>, leader: ?number, stopped: ?number, cluster: ?Cluster, reading?: ?Reading}} State */
+/** @typedef {{servers: Map<number, Server>, sessions: Map<string, ?number>, leader: ?number, stopped: ?number, cluster: ?Cluster,
+ *   reading?: ?Reading}} State */
 
 /** Returns true if no fault keeps the transactions of the leader from this server.
  * @param {Server} leader

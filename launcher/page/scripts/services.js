@@ -1,7 +1,8 @@
 // The services of `spawn`: their list on the live page, and their events in a report.
 import { at, html, prose, setText, timeOfDay } from "./show.js";
 
-/** @typedef {{name: string, state: string, pid?: ?number, exit?: number, signal?: string, restarts?: number}} Service A row of the status. */
+/** @typedef {{name: string, state: string, pid?: ?number, exit?: number, signal?: string, restarts?: number, lazy?: boolean}} Service
+ *   A row of the status. */
 /**
  * @typedef {{fact: string, t: number, says?: string, service?: string, change?: string, ordered?: boolean, exit?: number, signal?: string,
  *   output?: string}} ServiceEvent

@@ -16,6 +16,11 @@ const services = new Map(); // the same for the name of its service, if it has o
 export const withServices = (text) =>
   text.replace(/\bsession (0x[\da-f]+)\b/g, (words, session) => (services.has(session) ? `${words} of service ${services.get(session)}` : words));
 
+/** Returns the name of the service of a session, or undefined.
+ * @param {string} session
+ * @returns {string | undefined} */
+export const serviceOfSession = (session) => services.get(session);
+
 /** Returns true for a session that is known to belong to another program than `traffic`. */
 export const isOfService = (session) => owners.has(session) && !isTrafficProcess(owners.get(session));
 

@@ -114,6 +114,13 @@ async function* batchesOf(answer) {
   }
 }
 
+/** Returns the result that a command prints with `--json`. Rejects with its error message if it has printed none.
+ * @param {Response} answer */
+export async function lastLineOf(answer) {
+  const lines = (await answer.text()).trim().split("\n").map((line) => JSON.parse(line));
+  return lines.findLast(({ end }) => end && end !== "failed") ?? throwIfFailure(JSON.stringify(lines.at(-1)));
+}
+
 /** Runs a command that reads files and returns its lines of JSON for which keep() returns true, at most `most`. Rejects
  * with its error message.
  * @returns {Promise<any[]>} */
@@ -138,7 +145,8 @@ export async function runTool(name, body) {
 export async function askServer(id, command) {
   const answer = await fetch(`server/${id}/${command}`).catch(() => null);
   if (answer?.status !== 200) return null;
-  return JSON.parse((await answer.text()).replace(/("session_id" : )(\d+)/g, '$1"$2"'));
+  const text = (await answer.text()).replace(/("session_id" : )(\d+)/g, '$1"$2"');
+  return JSON.parse(command === "dump" ? text.replace(/"(?:[^"\\]|\\.)*"|(-?\d+)/g, (token, number) => (number ? `"${number}"` : token)) : text);
 }
 
 /** Keeps a key in a set while a <details> is open, so that a redraw can restore it. The event `toggle` alone would come too late for

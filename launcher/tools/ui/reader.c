@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
+#include "client/shell/words.h"
 #include "launcher/history/cards/card.h"
 #include "launcher/protocol/event_line.h"
 #include "launcher/supervisor/cluster_handle.h"
@@ -124,6 +125,21 @@ int reader_start_lesson(struct ui_command *started, const json_t *request, const
     snprintf(number, sizeof number, "%d", (int)field_number(request, "lesson", 0));
     const char *words[] = {"pseudo-cluster", "-C", dir, "--json", "learn", number, "--part", part, NULL};
     return reader_run(started, (char **)words, call, why);
+}
+
+int reader_start_verb(struct ui_command *started, const json_t *request, const char *dir, const char *call, char **why)
+{
+    enum { FIRST = 4, ARGUMENTS_MOST = 8 };
+    const char *words[FIRST + ARGUMENTS_MOST + 1] = {"pseudo-cluster", "-C", dir, "--json"};
+    struct words line;
+    const char *wrong = words_split(&line, field_string(request, "words"));
+    if (wrong) return fail_with(why, "%s", wrong);
+
+    for (size_t i = 0; i < line.count && i < ARGUMENTS_MOST; i++) words[FIRST + i] = line.list[i];
+    int result = line.count > ARGUMENTS_MOST ? fail_with(why, "the command has more than %d words", ARGUMENTS_MOST)
+                                             : reader_run(started, (char **)words, call, why);
+    words_free(&line);
+    return result;
 }
 
 /* Returns whether the page may pass this argument to `follow`. */

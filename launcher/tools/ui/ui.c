@@ -276,7 +276,7 @@ static void answer_lessons(struct ui *ui, struct evhttp_request *req)
     json_decref(answer);
 }
 
-/* Answers with the output of the command that the body describes: reader_start_lesson() or reader_start_follow(). */
+/* Answers with the output of the command that the body describes. start: a function of reader.c. */
 static void answer_tool(struct ui *ui, struct evhttp_request *req,
                         int (*start)(struct ui_command *started, const json_t *request, const char *dir,
                                      const char *call, char **why))
@@ -319,6 +319,13 @@ static void answer_verb(struct ui *ui, struct evhttp_request *req)
     if (request && later) FIELD_SET(request, any_request, ticket, field_string(body, "ticket"));
     if (request) FIELD_SET(request, any_request, line, field_string(body, "words"));
     json_decref(body);
+
+    /* The supervisor cannot find the sessions of a service, so a command must do that. */
+    if (v && strcmp(v->name, "expire") == 0 && FIELD_HAS(request, service_expiry_request, service)) {
+        json_decref(request);
+        answer_tool(ui, req, reader_start_verb);
+        return;
+    }
     if (v && !(v->not_in & IN_PAGE)) {
         run_command(ui, req, later ? VISIT_LATER : VISIT_ASK, "application/json", request);
         return;

@@ -90,6 +90,9 @@ int reader_run(struct ui_command *started, char **words, const char *call, char 
 int reader_start_lesson(struct ui_command *started, const json_t *request, const char *dir, const char *call,
                         char **why);
 
+/* Runs the command line in {"words": "..."}, which verb_parse() must have accepted. Returns as reader_start() does. */
+int reader_start_verb(struct ui_command *started, const json_t *request, const char *dir, const char *call, char **why);
+
 /* Runs `follow` with the arguments in {"words": [...]}. Options that select another cluster are refused. Returns as
  * reader_start_lesson() does. */
 int reader_start_follow(struct ui_command *started, const json_t *request, const char *dir, const char *call,

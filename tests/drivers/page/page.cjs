@@ -157,6 +157,7 @@ const scenes = {
   ...require("./page_outage.cjs"),
   ...require("./page_reports.cjs"),
   ...require("./page_services.cjs"),
+  ...require("./page_verdict.cjs"),
   ...require("./page_visit.cjs"),
 
   async kill(page, old) {

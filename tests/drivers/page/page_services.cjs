@@ -49,9 +49,9 @@ module.exports = {
     const run = (...words) => execFileSync(launcher[0], [...launcher.slice(1), ...words]);
     await page.locator("[data-session][aria-label*='service a']").waitFor();
     const cards = [];
-    for (const fault of ["drop-clients all", "expire --all"]) {
+    for (const [fault, line] of [["drop-clients all", "a reconnected"], ["expire --all", "a opened a new session"]]) {
       run(...fault.split(" "));
-      const card = page.locator("#latest", { hasText: fault.split(" ")[0] }).filter({ hasText: "session 0x" });
+      const card = page.locator("#latest", { hasText: fault.split(" ")[0] }).filter({ hasText: line });
       cards.push({ text: await card.innerText(), remedies: await card.locator(".remedy").count() });
     }
     return { cards };

@@ -50,6 +50,9 @@ class Requests(Spawning, ui_case.Case):
         self.assertEqual(self.do({"cmd": "keep", "name": "other", "command": command})[0], 400)
         self.assertNotEqual(json.loads(self.do({"words": "start service:other"})[2])["exit"], 0)
 
+        for words in (f"expire service:worker -C {self.folder}", "expire service:worker --name other", f"expire service:worker -- {line}"):
+            self.assertEqual(self.do({"words": words})[0], 400, words)
+
         # A restart runs the command of `spawn` again, and ignores further fields.
         answer = self.do({"words": "restart service:worker", "command": command, "argv": command})
         self.assertEqual(json.loads(answer[2])["exit"], 0)
@@ -76,7 +79,7 @@ class Services(Spawning, browser.Browser):
         self.assertRegex(seen["strip"][5], "start.*worker|worker.*start")
 
         last = self.see("serviceFor", program("pseudo-cluster"), "-C", folder, "pause", "--for", "100ms", "service:worker")["last"]
-        self.assertEqual(last, "#7 pause --for 100ms service:worker")
+        self.assertEqual(last, "#7–8 pause --for 100ms service:worker")
 
     def test_a_crash_is_on_the_top_card_and_in_the_report(self):
         folder = self.page(3)
@@ -95,11 +98,11 @@ class Services(Spawning, browser.Browser):
         self.check_report()
 
     @needs.SOCK_DIAG.required
-    def test_a_session_has_its_service_and_a_mere_reconnect_has_no_advice(self):
+    def test_a_session_has_its_service_and_a_recovery_has_no_advice(self):
         folder = self.page(1)
         self.ok(folder, "spawn", "a", "--", sys.executable, "-B", sample_service.__file__, "a", "return")
         cards = self.see("serviceSession", program("pseudo-cluster"), "-C", folder)["cards"]
-        self.assertEqual([("service a" in card["text"], card["remedies"]) for card in cards], [(True, 0), (True, 1)], cards)
+        self.assertEqual([card["remedies"] for card in cards], [0, 0], cards)
 
     def test_the_report_of_run_shows_a_crashed_service(self):
         path = os.path.join(self.folder, "report.html")

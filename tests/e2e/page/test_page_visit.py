@@ -25,13 +25,20 @@ EXPLANATIONS = {
 }
 
 
-def chips(steps):
-    """Returns the entries of the strip for these commands, which follow the boot."""
-    return [f"#{number} {line}" for number, (line, _) in enumerate(steps, 2)]
-
-
 @harness.peers
 class Visit(browser.Browser):
+    def check_strip(self, folder, strip, steps):
+        """Checks that the strip has an entry for each of these commands, and the numbers of the last incidents of `timeline`."""
+        entries = [re.fullmatch(r"(?:#(\d+)(?:–(\d+))? )?(.*)", entry).groups() for entry in strip]
+        self.assertEqual([label for _, _, label in entries], [line for line, _ in steps])
+        numbers = {number for first, last, _ in entries if first for number in range(int(first), int(last or first) + 1)}
+        self.assertEqual(max(numbers), self.objects(folder, "timeline")[-1]["incident"], strip)
+        for incident in self.objects(folder, "timeline"):
+            command = next((event.get("command") for event in incident["facts"] if event["t"] == incident["t"]), None)
+            if command and incident["incident"] in numbers:
+                self.assertTrue(any(label == command and first and int(first) <= incident["incident"] <= int(last or first)
+                                    for first, last, label in entries), (incident["incident"], command, strip))
+
     def test_the_rows_and_the_explanation_of_each_step_are_visible(self):
         folder = self.page(3)
         seen = self.see("longVisit", os.environ.get("SCREENSHOTS", ""), program("pseudo-cluster"), "-C", folder)
@@ -57,7 +64,7 @@ class Visit(browser.Browser):
                  ("lose-data 1", "^data deleted: zoo1"), ("add", "^zoo4 joined .*committed"), ("remove 4", "^zoo4 left"), ("damage 1 log", "^zoo1 damaged"),
                  ("heal", "^healed: zoo1"), ("stepdown", "stepped down")]
         strip = self.see("topCards", json.dumps(steps), program("pseudo-cluster"), "-C", folder)["strip"]
-        self.assertEqual(strip, chips(steps), "the boot is older than the 12 incidents that the page reads")
+        self.check_strip(folder, strip, steps)  # the boot is older than the 12 incidents that the page reads
 
     def test_each_command_has_one_chip(self):
         folder = self.page(3)
@@ -65,19 +72,19 @@ class Visit(browser.Browser):
                  ("kill --at commit leader", "will be killed"), ("heal", "^healed"),
                  ("restart --set maxClientCnxns=9 all", "^zoo1, zoo2 and zoo3 restarted with")]
         seen = self.see("topCards", json.dumps(steps), program("pseudo-cluster"), "-C", folder)
-        self.assertEqual(seen["strip"], ["#1 boot of 3 servers", *chips(steps)])
+        self.check_strip(folder, seen["strip"], [("boot of 3 servers", ""), *steps])
 
-    def test_a_chip_keeps_its_number_when_the_page_drops_old_incidents(self):
+    def test_a_chip_has_the_numbers_of_timeline_when_the_page_drops_old_incidents(self):
         folder = self.page(3)
         steps = [("add", "^zoo4 joined.* restarted one by one"), ("restart --rolling all", "^4 servers restarted"),
                  ("restart --rolling all", "^4 servers restarted"), ("remove 4", "^zoo4 left.* restarted one by one")]
         strip = self.see("topCards", json.dumps(steps), program("pseudo-cluster"), "-C", folder)["strip"]
-        self.assertEqual(strip, chips(steps)[1:])
+        self.check_strip(folder, strip, steps[1:])
 
     def test_the_result_of_a_rolling_restart_is_complete_and_in_the_past_tense(self):
         self.page(5)
         seen = self.see("rollingRestart")
-        self.assertEqual((seen["strip"][1:], seen["isInBar"], seen["hidden"]), (["#2 restart all --rolling"], True, []))
+        self.assertEqual((seen["strip"][1:], seen["isInBar"], seen["hidden"]), (["#2–6 restart all --rolling"], True, []))
         self.assertEqual(len(set(re.findall(r"zoo\d", seen["result"]))), 5)
         self.assertEqual([title.split()[1] for title in seen["titles"][:-1]], ["restarted"] * 5)
 

@@ -1,0 +1,121 @@
+// The verdict about services: one line for each service that has lost a connection, and one for all other clients. The launcher's module
+// of sessions provides the facts. Pure.
+import { duration } from "./show.js";
+
+/**
+ * @typedef {{session: string, service: ?string, lost_us: ?number, back_us: ?number, end: ?string, ended_us: ?number,
+ *   connections: {lost_us: ?number}[], successor: ?{session: string, opened_us: number}}} Session
+ *   An element of the field `sessions` of an incident. Its times are by the clock of events.
+ */
+/** @typedef {{t: number, facts: {t: number}[], sessions?: Session[]}} WithSessions An incident. */
+/**
+ * @typedef {{session: string, service: ?string, since: number, until: ?number, isKept: boolean, hasExpired: boolean, successor?: string}} Loss
+ *   The loss of a connection. until: the time of the reconnect or of the new session. isKept: the client has reconnected to its session.
+ */
+/**
+ * @typedef {{restored: number, missing: string[], taken?: {path: string, by: string}}} Comparison
+ *   What has become of the ephemeral znodes of a service. restored: their number if the service has all of them again, else 0.
+ */
+/**
+ * @typedef {{state: string, waited: number, isLate: boolean, hasOtherSession: boolean, znodes: ?Comparison}} Knowledge
+ *   What only the live page knows about a service. waited: the time since the loss. isLate: it has had the time to reconnect.
+ */
+/** @typedef {{name: string, text: string, cause?: string}} Line cause: the key of its remedy, if the service needs a change. */
+
+const PATHS_NAMED = 2; // more missing znodes are counted
+
+/** Returns the losses of an incident. A session that expires without an earlier loss is one, such as that of a paused service.
+ * @param {WithSessions} incident
+ * @returns {Loss[]} */
+export function connectionLosses({ t, facts, sessions = [] }) {
+  const isInside = (/** @type {?number | undefined} */ us) => typeof us === "number" && us >= t && us <= (facts.at(-1)?.t ?? t);
+  return sessions.flatMap(({ session, service, lost_us: lost, back_us: back, end, ended_us: ended, connections, successor }) => {
+    const hasExpired = end === "expired" || end === "expire";
+    const expires = hasExpired && isInside(ended);
+    const since = lost ?? (expires ? ended : null);
+    if (since === null) return [];
+
+    const isKept = back !== null && !expires && !isInside(connections.at(-1)?.lost_us);
+    const next = isKept ? null : successor;
+    return [{ session, service, since, until: isKept ? back : (next?.opened_us ?? null), isKept, hasExpired: hasExpired && !isKept, successor: next?.session }];
+  });
+}
+
+/** Returns the losses of each service, by its name. Of several losses of one session, or of a session and its successor, the last one
+ * remains.
+ * @param {Loss[]} losses Oldest first. */
+export function lossesByService(losses) {
+  const bySession = new Map(losses.map((loss) => [loss.session, loss]));
+  const last = [...bySession.values()].filter(({ successor = "" }) => bySession.get(successor)?.isKept ?? true);
+  const names = [...new Set(last.flatMap(({ service }) => (service ? [service] : [])))].sort(new Intl.Collator("en", { numeric: true }).compare);
+  return new Map(names.map((name) => [name, last.filter(({ service }) => service === name)]));
+}
+
+/** Returns "after 71 ms" for the slowest of these losses.
+ * @param {Loss[]} losses */
+const afterSlowest = (losses) => `after ${duration(Math.max(0, ...losses.map(({ since, until }) => Number(until) - since)))}`;
+
+/** Returns the end of a line, which describes the ephemeral znodes, and the cause if the service must create them.
+ * @param {?Comparison | undefined} znodes */
+function describeZnodes(znodes) {
+  if (znodes?.restored) return { text: `, and has its ${znodes.restored > 1 ? `${znodes.restored} ephemeral znodes` : "ephemeral znode"} again` };
+  if (znodes?.taken) return { text: `, and ${znodes.taken.by} has taken over ${znodes.taken.path}` };
+  if (!znodes?.missing.length) return { text: "" };
+
+  const { missing } = znodes;
+  const named = missing.length > PATHS_NAMED ? [missing[0], `${missing.length - 1} other znodes`] : missing;
+  return { text: `, but ${named.join(" and ")} ${missing.length > 1 ? "are" : "is"} missing`, cause: "lost-session" };
+}
+
+/** Describes a service that has neither reconnected nor opened a new session.
+ * @param {Loss[]} losses
+ * @param {Knowledge} [known] */
+function describeAbsence(losses, known) {
+  const hasExpired = losses.every((loss) => loss.hasExpired);
+  const sessions = losses.length > 1 ? `${losses.length} sessions` : `session ${losses[0].session}`;
+  const lost = hasExpired ? `lost ${sessions}` : `lost the connection of ${sessions}`;
+  if (!known) return { text: lost };
+
+  const { state, waited, isLate, hasOtherSession, znodes } = known;
+  if (hasOtherSession) {
+    const { text, cause } = describeZnodes(znodes);
+    return { text: `${lost}${text || ", and has another session"}`, cause };
+  }
+  if (state !== "running") return { text: `${lost}, and ${["exited", "crashed"].includes(state) ? "has" : "is"} ${state}` };
+
+  const seconds = Math.floor(waited / 1e6);
+  const text = `has not reconnected${seconds > 0 ? ` for ${duration(seconds * 1e6)}` : " yet"}${hasExpired ? ", and its session has expired" : ""}`;
+  return { text, cause: isLate ? (hasExpired ? "no-new-session" : "gave-up") : undefined };
+}
+
+/** Returns the line about one service. Without `known`, it describes only the sessions, and has no cause.
+ * @param {string} name
+ * @param {Loss[]} losses
+ * @param {Knowledge} [known]
+ * @returns {Line} */
+export function serviceLine(name, losses, known) {
+  const ended = losses.filter(({ isKept }) => !isKept);
+  const replaced = ended.filter(({ successor }) => successor);
+  if (ended.length === 0) return { name, text: `reconnected ${afterSlowest(losses)}, and kept its session${losses.length > 1 ? "s" : ""}` };
+  if (replaced.length === 0) return { name, ...describeAbsence(ended, known) };
+
+  const opened = replaced.length > 1 ? `${replaced.length} new sessions` : "a new session";
+  const lacking = replaced.length < ended.length ? ` for ${ended.length} lost ones` : "";
+  const { text, cause } = describeZnodes(known?.znodes);
+  // The delay of a service that lacks a znode would only distract.
+  return { name, text: `opened ${opened}${lacking}${cause ? "" : ` ${afterSlowest(replaced)}`}${text}`, cause };
+}
+
+/** Returns the line that counts the clients without a service; "" if none of them has lost a connection.
+ * @param {Loss[]} losses Oldest first. */
+export function otherClientsLine(losses) {
+  const others = [...new Map(losses.filter(({ service }) => !service).map((loss) => [loss.session, loss])).values()];
+  const [kept, expired] = [others.filter(({ isKept }) => isKept).length, others.filter(({ hasExpired }) => hasExpired).length];
+  const away = others.length - kept - expired;
+  const counts = [
+    expired > 0 && `${expired} lost ${expired > 1 ? "their sessions" : "its session"}`,
+    kept > 0 && `${kept} reconnected`,
+    away > 0 && `${away} ${away > 1 ? "have" : "has"} not reconnected`,
+  ].filter(Boolean);
+  return counts.length > 0 ? `Clients without \`spawn\`: ${counts.join(", ")}` : "";
+}

@@ -1,0 +1,49 @@
+// Scenes for page.cjs: the lines about services in the verdict.
+const { execFileSync } = require("node:child_process");
+const { unreadable } = require("./unreadable.cjs");
+
+const READINGS = 3; // of the ephemeral znodes before a fault
+const LINE_WITHIN_MS = 60e3; // shorter than the limit of the scene, so that the error can show the card
+
+/** Returns the lines, the remedies and the unreadable parts of the top card. */
+async function cardOf(page) {
+  await page.evaluate(() => new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn))));
+  return {
+    lines: await page.locator("#latest .clients li").allInnerTexts(),
+    remedy: (await page.locator("#latest .remedy").allInnerTexts()).join(),
+    hidden: await page.evaluate(unreadable, "#latest .headline, #latest .clients li, #latest .remedy"),
+  };
+}
+
+module.exports = {
+  /** Runs steps, and returns the top card after each one. steps: JSON, a list of a command line and the patterns of the lines that the card
+   * must get. The line "reload" reloads the page, and "click NAME" presses "Expire session" for a service. picture: a file for a screenshot
+   * of the last card, or "". */
+  async verdicts(page, steps, picture, command, ...rest) {
+    await page.emulateMedia({ reducedMotion: "reduce" });
+    const cards = [];
+    for (const [line, ...patterns] of JSON.parse(steps)) {
+      const [verb, ...operands] = line.split(" ");
+      if (cards.length === 0) for (let i = 0; i < READINGS; i++) await page.waitForResponse(/dump$/);
+      if (verb === "reload") {
+        await page.reload();
+      } else if (verb === "click") {
+        await page.locator(`#service-list [data-service="${operands[0]}"]`).press("Enter");
+        await page.getByRole("button", { name: "Expire session", exact: true }).press("Enter");
+        await page.locator("#outcome", { hasText: `1 session of service ${operands[0]} expired` }).waitFor({ timeout: LINE_WITHIN_MS });
+        await page.locator("#latest .headline", { hasText: "1 session expired" }).waitFor();
+      } else {
+        execFileSync(command, [...rest, verb, ...operands]);
+      }
+
+      for (const pattern of patterns) {
+        await page.locator("#latest :is(.clients li, .remedy)", { hasText: new RegExp(pattern) }).first().waitFor({ timeout: LINE_WITHIN_MS }).catch(async () => {
+          throw new Error(`after ${line}, no line matches ${pattern}: ${await page.locator("#latest").innerText()}`);
+        });
+      }
+      cards.push(await cardOf(page));
+    }
+    if (picture) await page.screenshot({ path: picture });
+    return { cards };
+  },
+};

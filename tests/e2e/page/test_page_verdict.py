@@ -1,0 +1,91 @@
+"""Tests the lines about services in the verdict of the page. The scene is in page_verdict.cjs. SCREENSHOTS=FOLDER saves pictures."""
+import json
+import os
+import sys
+from typing import Any
+
+import browser
+import harness
+import needs
+import page_service
+import sample_service
+from ensemble import program
+
+AFTER = r"after [\d.]+ m?s"
+RESTORED = f"opened a new session {AFTER}, and has its ephemeral znode again$"
+
+
+@harness.peers
+@needs.SOCK_DIAG.required
+class Verdict(browser.Browser):
+    def spawn(self, folder: str, name: str, mode: str, path: str = "") -> None:
+        path = path or "/" + name
+        self.ok(folder, "spawn", name, "--ready", f"znode {path}", "--", sys.executable, "-B", page_service.__file__, path, mode)
+
+    def cards(self, folder: str, *steps: list[str], picture: str = "") -> Any:
+        """Returns the top card after each step, which is a command line and the patterns that its lines must match."""
+        place = os.environ.get("SCREENSHOTS")
+        path = os.path.join(place, picture + ".png") if place and picture else ""
+        return self.see("verdicts", json.dumps(steps), path, program("pseudo-cluster"), "-C", folder)["cards"]
+
+    def test_only_the_service_without_its_znode_gets_advice(self) -> None:
+        folder = self.page(3)
+        self.spawn(folder, "a", "careful")
+        self.spawn(folder, "b", "careless", "/worker")
+        both, = self.cards(folder, ["expire --all", "^a " + RESTORED, "^b opened a new session, but /worker is missing$"], picture="two-services")
+        self.assertEqual((len(both["lines"]), both["hidden"]), (2, []))
+        self.assertIn("create the znodes", both["remedy"])
+
+        healthy, = self.cards(folder, ["click a", "^a " + RESTORED], picture="one-service")
+        self.assertEqual((len(healthy["lines"]), healthy["remedy"]), (1, ""))
+
+    def test_a_reloaded_page_and_a_saved_file_name_only_the_session(self) -> None:
+        folder = self.page(1)
+        self.spawn(folder, "b", "careless")
+        session_only = f"b opened a new session {AFTER}$"
+        live, reloaded = self.cards(folder, ["expire service:b", "/b is missing"], ["reload", session_only])
+        self.assertEqual((bool(live["remedy"]), reloaded["remedy"]), (True, ""))
+
+        path = os.path.join(self.folder, "incidents.html")
+        self.ok(folder, "timeline", "--html", path)
+        for self.address in self.address, "file://" + path:
+            seen = self.see("allEvents")
+            self.assertRegex("\n".join(seen["lines"]), "(?s)service b lost its connection.*service b opened a new session")
+            self.assertRegex("\n".join(seen["sentences"]), "(?m)^service " + session_only)
+            self.assertEqual(seen["remedies"], 0)
+
+    def test_a_service_that_does_not_reconnect_gets_advice_unless_it_cannot(self) -> None:
+        folder = self.page(1)
+        self.ok(folder, "spawn", "b", "--", sys.executable, "-B", sample_service.__file__, "b", "give-up")
+        late, = self.cards(folder, ["expire service:b", r"^b has not reconnected for \d+ s, and its session has expired$", "What to change"],
+                           picture="one-service-away")
+        self.assertRegex(late["lines"][0], r"for ([5-9]|\d\d) s")
+        self.assertIn("create a new client", late["remedy"])
+
+        self.spawn(folder, "a", "careful")
+        _, expired, resumed, killed = self.cards(folder, ["pause service:a"], ["expire service:a", "^a lost session 0x.*is paused$"],
+                                                      ["resume service:a", "^a " + RESTORED], ["kill service:a", "^a lost .*is down$"])
+        self.assertEqual([card["remedy"] for card in (expired, resumed, killed)], ["", "", ""])
+
+    def test_a_service_whose_role_another_has_taken_gets_no_advice(self) -> None:
+        folder = self.page(1)
+        self.spawn(folder, "a", "polite", "/leader")
+        self.spawn(folder, "b", "careful", "/leader")
+        card, = self.cards(folder, ["expire service:a", f"^a opened a new session {AFTER}, and b has taken over /leader$"])
+        self.assertEqual(card["remedy"], "")
+
+    def test_ten_services_have_a_line_each_and_other_clients_share_one(self) -> None:
+        folder = self.page(3)
+        names = [f"worker-{number}" for number in range(1, 11)]
+        for name in names:
+            self.spawn(folder, name, "careless" if name == "worker-7" else "careful")
+        for _ in range(2):
+            self.kazoo(self.status(folder)["connect"])
+
+        kept = [f"^{name} reconnected {AFTER}, and kept its session$" for name in names]
+        moved, = self.cards(folder, ["kill leader", *kept, "^Clients without spawn: 2 reconnected$"], picture="ten-services-election")
+        self.assertEqual((len(moved["lines"]), moved["remedy"]), (11, ""))
+
+        restored = [f"^{name} {RESTORED}" for name in names if name != "worker-7"]
+        expired, = self.cards(folder, ["expire --all", *restored, "/worker-7 is missing", "2 lost their sessions"], picture="ten-services")
+        self.assertEqual((len(expired["lines"]), expired["lines"][0].split()[0], expired["hidden"]), (11, "worker-7", []))
