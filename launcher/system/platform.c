@@ -25,7 +25,22 @@ const char *platform_clients_problem(void)
     return "only Linux with /proc reports the process of a client";
 }
 
+bool platform_descends_from(pid_t pid, pid_t ancestor)
+{
+    enum { DEPTH_MOST = 64 };
+    for (int depth = 0; pid > 1 && depth < DEPTH_MOST; depth++)
+        if ((pid = platform_parent_of(pid)) == ancestor) return ancestor != 0;
+    return false;
+}
+
 #ifndef __linux__
+
+pid_t platform_peer_process(int fd)
+{
+    (void)fd;
+    return 0;
+}
+
 void platform_die_with_parent(pid_t parent)
 {
     if (getppid() != parent) _exit(1);

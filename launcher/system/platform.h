@@ -21,6 +21,8 @@ bool platform_adopt_orphans(void);
 
 /* Returns the parent of a process; 0 if the system does not provide it. */
 pid_t platform_parent_of(pid_t pid);
+/* Returns true if the second process is known to be an ancestor of the first one. */
+bool platform_descends_from(pid_t pid, pid_t ancestor);
 
 /* Returns true if the process exists. On Linux, it must be no zombie, and must have this name unless that is NULL. */
 bool platform_process_exists(pid_t pid, const char *name);
@@ -52,6 +54,8 @@ struct tcp_client {
     pid_t pid;
     char name[32];
 };
+/* Returns the process at the other end of an accepted connection; 0 if the system does not provide it. */
+pid_t platform_peer_process(int fd);
 /* Returns NULL if this system reports the process of a connection. Otherwise returns the reason, a literal. */
 const char *platform_clients_problem(void);
 /* Fills in pid and name of n connections. If processes share a socket since a fork, the client is their ancestor. */

@@ -323,6 +323,21 @@ static struct socket_query *find_owners(const struct tcp_sockets *s)
     return queries;
 }
 
+pid_t platform_peer_process(int fd)
+{
+    struct peer_socket peer = {0};
+    int diag = -1;
+    platform_peer_socket(&diag, fd, &peer);
+    if (diag >= 0) close(diag);
+    if (peer.inode == 0) return 0;
+
+    struct tcp_socket socket = {.inode = peer.inode, .user = peer.user};
+    struct socket_query *query = find_owners(&(struct tcp_sockets){.list = &socket, .n = 1});
+    pid_t pid = query->owner.pid;
+    free(query);
+    return pid;
+}
+
 void platform_name_clients_of(pid_t member, struct tcp_client *all, size_t n)
 {
     struct tcp_sockets s = read_sockets(member, TCP_STATE_ESTABLISHED);

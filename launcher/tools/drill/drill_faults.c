@@ -51,6 +51,7 @@ static void set_timed_story(struct strike *s, char *text, int64_t since_us)
     bytes_printf(&b, "%s ", text);
     put_duration(&b, clock_us() - since_us);
     bytes_printf(&b, ".");
+    free(s->story);
     s->story = bytes_text(&b);
     free(text);
 }
@@ -110,19 +111,19 @@ static void kill_first_server(struct strike *s)
 }
 
 /* Since 3.9.3, Apache's Java client gives up its session after 4/3 of the timeout. before: the start of the story. */
-static void hold_outage(struct strike *s, const char *before)
+static void hold_outage(struct strike *s, bool has_session, const char *before)
 {
     if (!testbed_run(s->testbed, "kill all")) return;
 
     int64_t began_us = clock_us(), lasts_us = (s->sampler->timeout_us * 4 / 3) + GIVING_UP_US;
-    hold_fault_until(s, began_us + (count_lasting(s->sampler) ? lasts_us : WITHOUT_SESSION_US));
+    hold_fault_until(s, began_us + (has_session ? lasts_us : WITHOUT_SESSION_US));
     set_timed_story(s, xasprintf("%sAll servers were down for", before), began_us);
     testbed_run(s->testbed, "start all");
 }
 
 static void kill_all_servers(struct strike *s)
 {
-    hold_outage(s, "");
+    hold_outage(s, count_lasting(s->sampler) > 0, "");
 }
 
 static void move_servers(struct strike *s)
@@ -158,10 +159,10 @@ static void expire_sessions(struct strike *s)
 /* A request or reply that is to be lost. */
 struct loss {
     struct strike *strike;
-    const char *verb;
-    struct exact_request aim;
-    int64_t session; /* 0: any of the service */
     int64_t within_us;
+    const char *kinds; /* lines; "": the first request of a new session */
+    bool is_reply;
+    int64_t session;               /* 0: any of the service */
     void (*cause)(struct loss *l); /* it is called once when the fault is armed, and makes the request come; or NULL */
     struct usage_list watches;     /* for that function */
 };
@@ -181,10 +182,11 @@ static void cause_request(void *loss, const json_t *event)
 static int64_t lose_any(struct loss *l)
 {
     struct testbed *t = l->strike->testbed;
-    json_t *request = OBJECT(armed_request, (cmd, l->verb), (target, "all"), (timeout_ms, l->within_us / US_PER_MS));
+    const char *verb = l->is_reply ? "drop-reply" : "drop-request";
+    json_t *request = OBJECT(armed_request, (cmd, verb), (target, "all"), (timeout_ms, l->within_us / US_PER_MS));
     if (l->session) FIELD_SET(request, armed_request, session, l->session);
-    FIELDS_SET(request, exact_request, (kinds, l->aim.kinds), (of_new_session, l->aim.of_new_session),
-               (needs_success, l->aim.needs_success), (stalls, true));
+    FIELDS_SET(request, exact_request, (kinds, l->kinds), (of_new_session, *l->kinds == '\0'),
+               (needs_success, l->is_reply), (stalls, true));
 
     /* The cause needs the handle of the testbed meanwhile. */
     struct cluster_handle waiting;
@@ -198,7 +200,7 @@ static int64_t lose_any(struct loss *l)
     if (exit != EXIT_DONE && exit != EXIT_TIMEOUT)
         testbed_fail(
             t, EXIT_NO_ENSEMBLE,
-            xasprintf("`%s` has failed: %s", l->verb, FIELD_OR(end, result_line, error, "the ensemble has stopped")));
+            xasprintf("`%s` has failed: %s", verb, FIELD_OR(end, result_line, error, "the ensemble has stopped")));
     json_decref(end);
     return session;
 }
@@ -221,13 +223,11 @@ static int64_t lose(struct loss *l)
 }
 
 /* Loses a request of the trial's kind, or the reply to it. */
-static void lose_kind(struct strike *s, bool loses_reply)
+static void lose_kind(struct strike *s)
 {
+    bool loses_reply = s->trial->fault->aims == AIMS_AT_WRITE;
     const char *kind = s->trial->aim;
-    int64_t session = lose(&(struct loss){s,
-                                          loses_reply ? "drop-reply" : "drop-request",
-                                          {kind, .needs_success = loses_reply},
-                                          .within_us = REQUEST_WITHIN_US});
+    int64_t session = lose(&(struct loss){s, REQUEST_WITHIN_US, kind, .is_reply = loses_reply});
     if (!session) {
         s->omitted = xasprintf("no such request has %s within 8 s", loses_reply ? "succeeded" : "come");
         return;
@@ -248,11 +248,6 @@ static const char *lacks_kind(const struct sampler *o)
     return "the routine has no kind of request twice";
 }
 
-static void lose_request(struct strike *s)
-{
-    lose_kind(s, false);
-}
-
 static void lose_reply(struct strike *s)
 {
     if (s->sampler->has_other_servers) {
@@ -260,7 +255,7 @@ static void lose_reply(struct strike *s)
         return;
     }
     if (*s->trial->aim) {
-        lose_kind(s, true);
+        lose_kind(s);
         return;
     }
 
@@ -284,17 +279,13 @@ static void expire_when_armed(struct loss *l)
 
 static void interrupt_recovery(struct strike *s)
 {
-    int64_t session = lose(&(struct loss){s,
-                                          "drop-request",
-                                          {"", .of_new_session = true},
-                                          .within_us = s->sampler->timeout_us + NEW_SESSION_WITHIN_US,
-                                          .cause = expire_when_armed});
+    int64_t within_us = s->sampler->timeout_us + NEW_SESSION_WITHIN_US;
+    int64_t session = lose(&(struct loss){s, within_us, "", .cause = expire_when_armed});
     if (s->omitted || s->testbed->problem) return;
 
-    free(s->story);
-    s->story = NULL;
-    hold_outage(s, session ? "Each session was expired, and the first request of a new session was lost. "
-                           : "Each session was expired, and no new session sent a request. ");
+    hold_outage(s, true,
+                session ? "Each session was expired, and the first request of a new session was lost. "
+                        : "Each session was expired, and no new session sent a request. ");
 }
 
 /* --- watches --- */
@@ -312,7 +303,7 @@ static const char *lacks_watch(const struct sampler *o)
 static void fire_watches(struct loss *l)
 {
     struct strike *s = l->strike;
-    watches_fire(s->testbed, &l->watches);
+    watches_trigger(s->testbed, &l->watches);
     if (l->watches.n == 0)
         s->omitted = xstrdup("the watched znodes refuse a write");
     else
@@ -331,8 +322,7 @@ static void change_znodes(struct strike *s)
 static void lose_read(struct strike *s)
 {
     const char *pattern = s->trial->aim;
-    struct loss l = {s, "drop-request", .within_us = REQUEST_WITHIN_US, .cause = fire_watches,
-                     .watches = watches_to_fire(s->sampler, pattern)};
+    struct loss l = {s, REQUEST_WITHIN_US, .cause = fire_watches, .watches = watches_to_fire(s->sampler, pattern)};
     if (l.watches.n == 0) {
         s->omitted = xstrdup(*pattern ? "the service has no such watch that a write can fire without harm" : NO_WATCH);
         return;
@@ -340,7 +330,7 @@ static void lose_read(struct strike *s)
 
     /* All watchers read at once, so several servers would each lose a read. */
     char *reads = xasprintf("get %s\nexists %s\nlist %s", pattern, pattern, pattern);
-    l.aim.kinds = reads;
+    l.kinds = reads;
     l.session = l.watches.items[0].session;
     if (lose(&l) && !s->omitted) {
         json_decref(testbed_request(s->testbed, "drop-clients --session 0x%" PRIx64, (uint64_t)l.session));
@@ -579,7 +569,7 @@ const struct drill_fault drill_faults[DRILL_FAULTS] = {
     {"reply-lost", "reply lost",
      "the reply to a successful write is lost, once for each kind. Without writes, the connections are reset",
      STRIKES_SERVERS, lose_reply, CAUSE_NOT_CAUGHT, CAUSE_SLOW_RECONNECT, .aims = AIMS_AT_WRITE},
-    {"request-lost", "request lost", "a request is lost, once for each kind", STRIKES_SERVERS, lose_request,
+    {"request-lost", "request lost", "a request is lost, once for each kind", STRIKES_SERVERS, lose_kind,
      CAUSE_NOT_CAUGHT, CAUSE_SLOW_RECONNECT, .aims = AIMS_AT_REQUEST, .find_obstacle = lacks_kind},
     {"server-down", "server down", "the first server of the connect string stays down", STRIKES_SERVERS,
      kill_first_server, CAUSE_NOT_CAUGHT, .after_absence = CAUSE_NONE},

@@ -105,45 +105,41 @@ static bool contains(const json_t *names, const char *name)
 
 /* --- the plan --- */
 
-/* Takes ownership of the name. */
+/* Takes ownership of the name. names: an object, whose keys keep their order. */
 static void add_name(json_t *names, const struct drill_options *o, char *name)
 {
-    json_t *text = word_json(name);
-    const char *shown = json_string_value(text);
-    if (!contains(names, shown) && !contains(o->skipped, shown)) json_array_append(names, text);
-    json_decref(text);
+    if (!contains(o->skipped, name)) json_object_set_new(names, name, json_true());
     free(name);
 }
 
-/* Adds a name for each aim of the fault. Returns false if the routine has none. */
-static bool add_aims(json_t *names, const struct drill_fault *f, const struct sampler *s, const struct routine *routine)
+/* Adds a name for each watched pattern. Returns false if there is none. */
+static bool add_patterns(json_t *names, const struct drill_fault *f, const struct sampler *s)
 {
-    struct map watched = {0};
-    struct usage_list watches = f->aims == AIMS_AT_WATCH ? watches_to_fire(s, NULL) : (struct usage_list){0};
-    struct bytes pattern = {0};
+    struct usage_list watches = watches_to_fire(s, NULL);
+    bool has_watch = watches.n > 0;
     usage_each(watch, &watches) {
-        bytes_clear(&pattern);
-        path_words_put(&pattern, watch->text);
-        map_put(&watched, request_name_key(bytes_text(&pattern)), &watched);
+        struct bytes name = {0};
+        bytes_printf(&name, "%s:", f->name);
+        path_words_put(&name, watch->text);
+        add_name(names, s->testbed->options, bytes_text(&name));
     }
+    usage_list_free(&watches);
+    return has_watch;
+}
 
-    /* The writes come first, because the limit of trials drops the last ones. */
-    bool has_aim = false;
+/* Does the same for each kind of request. The writes come first, because the limit of trials drops the last ones. */
+static bool add_kinds(json_t *names, const struct drill_fault *f, const struct sampler *s, const struct routine *r)
+{
+    bool has_kind = false;
     for (int writes = 1; writes >= 0; writes--) {
-        for (const struct routine_item *item = routine->items; item < routine->items + routine->n; item++) {
-            bool is_kind = item->rule == RULE_KIND && item->sent >= SENT_LEAST && request_op_writes(item->op) == writes;
-            bool is_aim =
-                is_kind && (f->aims == AIMS_AT_REQUEST || (f->aims == AIMS_AT_WRITE && writes && item->succeeded));
-            is_aim |= writes && item->rule == RULE_WATCH && map_get(&watched, request_name_key(item->key));
-            if (is_aim) add_name(names, s->testbed->options, xasprintf("%s:%s", f->name, item->key));
-            has_aim |= is_aim;
+        for (const struct routine_item *kind = r->items; kind < r->items + r->n; kind++) {
+            if (kind->rule != RULE_KIND || kind->sent < SENT_LEAST || request_op_writes(kind->op) != writes) continue;
+            if (f->aims == AIMS_AT_WRITE && (!writes || kind->succeeded == 0)) continue;
+            add_name(names, s->testbed->options, xasprintf("%s:%s", f->name, kind->key));
+            has_kind = true;
         }
     }
-
-    bytes_free(&pattern);
-    usage_list_free(&watches);
-    map_free(&watched);
-    return has_aim;
+    return has_kind;
 }
 
 /* Returns true if the fault gets a line with its own name, although --only has not named it. */
@@ -157,25 +153,27 @@ static bool is_usual(const struct drill_fault *f, const struct drill_options *o,
 static void add_trials(json_t *plan, const struct drill_fault *f, const struct drill_options *o,
                        const struct sampler *s, const struct routine *routine)
 {
-    json_t *names = json_array();
+    json_t *names = json_object();
     for (size_t i = 0; i < json_array_size(o->only); i++) {
         const struct drill_trial trial = drill_trial_named(name_at(o->only, i));
         if (trial.fault == f && (*trial.aim || f->aims == AIMS_NOWHERE)) add_name(names, o, xstrdup(trial.name));
     }
 
-    size_t n_named = json_array_size(names);
+    size_t n_named = json_object_size(names);
     bool is_named = contains(o->only, f->name), is_whole = is_named || !o->only;
-    bool has_aims = is_whole && f->aims != AIMS_NOWHERE && s && !s->lacks_requests && add_aims(names, f, s, routine);
+    bool has_aims = is_whole && f->aims != AIMS_NOWHERE && s && !s->lacks_requests;
+    if (has_aims) has_aims = f->aims == AIMS_AT_WATCH ? add_patterns(names, f, s) : add_kinds(names, f, s, routine);
     if (is_whole && !has_aims && (is_named || is_usual(f, o, s))) add_name(names, o, xstrdup(f->name));
 
     size_t n_added = 0;
-    for (size_t i = 0; i < json_array_size(names); i++) {
-        if ((n_added >= TRIALS_MOST && i >= n_named) || strlen(name_at(names, i)) >= TRIAL_NAME_SIZE) continue;
-        json_array_append_new(plan, OBJECT(planned_trial, (trial, name_at(names, i))));
+    for (void *at = json_object_iter(names); at; at = json_object_iter_next(names, at)) {
+        const char *name = json_object_iter_key(at);
+        if ((n_added >= TRIALS_MOST && n_added >= n_named) || strlen(name) >= TRIAL_NAME_SIZE) continue;
+        json_array_append_new(plan, OBJECT(planned_trial, (trial, name)));
         n_added++;
     }
 
-    size_t n_left = json_array_size(names) - n_added;
+    size_t n_left = json_object_size(names) - n_added;
     char *left = xasprintf("%zu more trial%s omitted, because a fault has at most %d. Use --skip to reach them", n_left,
                            n_left == 1 ? " was" : "s were", TRIALS_MOST);
     if (n_left) json_array_append_new(plan, OBJECT(planned_trial, (trial, f->name), (omitted, left)));
@@ -203,11 +201,9 @@ size_t drill_plan_estimate(const struct drill_options *o)
 
 char *drill_plan_problem(const struct drill_options *o)
 {
-    for (size_t i = 0; i < json_array_size(o->only) + json_array_size(o->skipped); i++) {
-        const char *name =
-            i < json_array_size(o->only) ? name_at(o->only, i) : name_at(o->skipped, i - json_array_size(o->only));
-        int instance = drill_trial_named(name).instance;
-        if (instance > o->instances) return xasprintf("%s needs at least --instances %d", name, instance);
+    for (size_t i = 0; i < json_array_size(o->only); i++) {
+        const struct drill_trial trial = drill_trial_named(name_at(o->only, i));
+        if (trial.instance > o->instances) return xasprintf("%s needs --instances %d", trial.name, trial.instance);
     }
     return drill_plan_estimate(o) ? NULL : xstrdup("--only and --skip leave no fault");
 }

@@ -10,11 +10,9 @@
 #include "launcher/cluster/network/dial.h"
 #include "launcher/system/platform.h"
 #include "os/names/names.h"
-#include "os/process/platform.h"
-#include "os/process/socket_owner.h"
 #include "wire/client_records.h"
 
-enum { REQUEST_WITHIN_MS = 100, REQUEST_MOST = 256, LENGTH_BYTES = 4, BACKLOG = 128, ANCESTORS_MOST = 64 };
+enum { REQUEST_WITHIN_MS = 100, REQUEST_MOST = 256, LENGTH_BYTES = 4, BACKLOG = 128 };
 
 /* Returns a socket that listens at HOST:PORT beside the supervisor's reservation, or -1. */
 static int listen_at(const char *client)
@@ -67,29 +65,6 @@ static bool is_new_client(int fd)
     return false;
 }
 
-/* Returns the process at the other end of a connection, or 0 if it is unknown. */
-static pid_t find_process(int fd)
-{
-    struct peer_socket peer = {0};
-    int diag = -1;
-    platform_peer_socket(&diag, fd, &peer);
-    if (diag >= 0) close(diag);
-    if (peer.inode == 0) return 0;
-
-    struct socket_query query;
-    struct socket_search *search = socket_search_new();
-    socket_search_add(search, &query, peer.inode, peer.user);
-    socket_search_run(search, INT64_MAX);
-    socket_search_free(search);
-    return query.owner.pid;
-}
-
-static bool descends_from(pid_t pid, pid_t ancestor)
-{
-    for (int i = 0; i < ANCESTORS_MOST && pid > 1 && pid != ancestor; i++) pid = platform_parent_of(pid);
-    return pid == ancestor;
-}
-
 bool stand_in_serve(struct stand_in *s, pid_t ancestor, int within_ms)
 {
     bool has_attempt = false;
@@ -98,9 +73,9 @@ bool stand_in_serve(struct stand_in *s, pid_t ancestor, int within_ms)
         int fd = s->listeners[i].revents ? accept(s->listeners[i].fd, NULL, NULL) : -1;
         if (fd < 0) continue;
 
-        pid_t pid = find_process(fd);
+        pid_t pid = platform_peer_process(fd);
         bool is_new = is_new_client(fd) || s->has_one_client;
-        has_attempt |= pid ? descends_from(pid, ancestor) : is_new;
+        has_attempt |= pid ? platform_descends_from(pid, ancestor) : is_new;
         close(fd);
     }
     return has_attempt;

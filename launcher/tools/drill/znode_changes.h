@@ -9,7 +9,7 @@
 struct usage_list watches_to_fire(const struct sampler *s, const char *pattern);
 
 /* Fires these watches, and removes those whose znodes refuse the write. */
-void watches_fire(struct testbed *t, struct usage_list *watches);
+void watches_trigger(struct testbed *t, struct usage_list *watches);
 
 /* Waits for the reads that follow the events. The routine then expects only the watches whose paths were read, because
  * a cache can set its watch again much later. lost: a session whose read was lost, or 0. */

@@ -68,12 +68,8 @@ bool run_process_exited(struct run_process *p)
 
 bool run_process_owns(const struct run_process *p, pid_t pid)
 {
-    enum { DEPTH_MOST = 64 };
-    for (int depth = 0; pid > 1 && depth < DEPTH_MOST; depth++) {
-        pid = platform_parent_of(pid);
-        for (size_t i = 0; i < p->n_guards; i++)
-            if (p->guards[i].pid == pid) return true;
-    }
+    for (size_t i = 0; i < p->n_guards; i++)
+        if (platform_descends_from(pid, p->guards[i].pid)) return true;
     return false;
 }
 

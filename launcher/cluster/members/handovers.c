@@ -1,11 +1,12 @@
 /* Compares the owner of each lock with that of the previous look, and measures the turns. */
-#include "launcher/tools/drill/handovers.h"
+#include "launcher/cluster/members/handovers.h"
 
 #include <stdlib.h>
 
 #include "base/xalloc.h"
 #include "control/znode_owner.h"
-#include "launcher/tools/drill/routine.h"
+
+enum { FORGOTTEN_US = 4000 * 1000 }; /* a lock that is free for this time is no longer followed */
 
 struct owner {
     int64_t session, sequence; /* session 0: the lock is free */
@@ -57,7 +58,7 @@ void handovers_take(struct handovers *h, const struct usage_list *ephemerals, in
         lock->next = (struct owner){0};
 
         /* A service can use a new name for each job. */
-        if (lock->owner.session || at_us - lock->since_us < ROUTINE_US) continue;
+        if (lock->owner.session || at_us - lock->since_us < FORGOTTEN_US) continue;
         map_del(&h->index, lock->key);
         free(lock);
         h->locks[i] = h->locks[--h->n];

@@ -1,4 +1,4 @@
-/* Follows the owners of the locks of a service, so that a fault can strike in the middle of a turn. Pure.
+/* Follows the owners of the locks of clients, so that a fault can strike in the middle of a turn. Pure.
  *
  * A lock is an ephemeral znode, or the parent of sequential ones, of which the first is that of its owner. */
 #ifndef LAUNCHER_HANDOVERS_H
