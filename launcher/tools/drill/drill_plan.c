@@ -108,7 +108,7 @@ static bool contains(const json_t *names, const char *name)
 /* Takes ownership of the name. names: an object, whose keys keep their order. */
 static void add_name(json_t *names, const struct drill_options *o, char *name)
 {
-    if (!contains(o->skipped, name)) json_object_set_new(names, name, json_true());
+    if (!contains(o->skipped, name)) json_object_set_new_nocheck(names, name, json_true());
     free(name);
 }
 
