@@ -125,7 +125,7 @@ char *worker_line(struct worker *w, int within_ms)
 {
     do {
         const struct slice rest = bytes_slice(&w->unread);
-        const uint8_t *end = rest.len > 0 ? memchr(rest.p, '\n', (size_t)rest.len) : NULL;
+        const uint8_t *end = rest.p ? memchr(rest.p, '\n', (size_t)rest.len) : NULL;
         if (!end) continue;
 
         char *line = xasprintf("%.*s", (int)(end - rest.p), (const char *)rest.p);
@@ -205,7 +205,7 @@ void interrupts_release(void)
 
 /* --- a pool --- */
 
-bool pool_add(struct worker_pool *p, const struct worker_spec *spec, char **why)
+bool worker_pool_add(struct worker_pool *p, const struct worker_spec *spec, char **why)
 {
     assert(p->n < WORKERS_MOST);
     if (!p->helpers) p->helpers = json_array();
@@ -241,7 +241,7 @@ static bool has_helpers(struct worker_pool *p)
     return json_array_size(p->helpers) > 0;
 }
 
-bool pool_serve(struct worker_pool *p)
+bool worker_pool_serve(struct worker_pool *p)
 {
     if (p->n_running == 0) return false;
 
@@ -249,7 +249,7 @@ bool pool_serve(struct worker_pool *p)
     const size_t n = p->n;
     for (size_t i = 0; i < n; i++) fds[i] = (struct pollfd){p->all[i].pid ? p->all[i].fd : -1, POLLIN, 0};
     poll(fds, (nfds_t)n, POLL_MS);
-    if (*interrupts > 1) pool_kill(p);
+    if (*interrupts > 1) worker_pool_kill(p);
 
     for (size_t i = 0; i < n; i++) {
         for (char *text; fds[i].revents && (text = worker_line(&p->all[i], 0)); free(text)) take_line(p, i, text);
@@ -261,13 +261,13 @@ bool pool_serve(struct worker_pool *p)
     return true;
 }
 
-void pool_kill(const struct worker_pool *p)
+void worker_pool_kill(const struct worker_pool *p)
 {
     for (size_t i = 0; i < p->n; i++)
         if (p->all[i].pid) kill(p->all[i].pid, SIGKILL);
 }
 
-void pool_end(struct worker_pool *p)
+void worker_pool_end(struct worker_pool *p)
 {
     int64_t until_us = clock_us() + HELPER_ENDS_WITHIN_US;
     while (has_helpers(p) && *interrupts < 2 && clock_us() < until_us) poll(NULL, 0, HELPER_POLL_MS);

@@ -60,7 +60,7 @@ int worker_end(struct worker *w, int within_ms);
 
 /* Sends a line to the tool, and steals the reference. */
 void worker_report(json_t *line);
-/* Names a process that exits some time after a killed worker. pool_end() waits for it. */
+/* Names a process that exits some time after a killed worker. worker_pool_end() waits for it. */
 void worker_report_helper(pid_t pid);
 /* Waits for the data of one worker_send(). Returns false at the end of the input. */
 bool worker_receive(void *data, size_t len);
@@ -88,13 +88,13 @@ struct worker_pool {
 };
 
 /* Starts one more worker. Returns false with *why on failure. */
-bool pool_add(struct worker_pool *p, const struct worker_spec *spec, char **why);
+bool worker_pool_add(struct worker_pool *p, const struct worker_spec *spec, char **why);
 /* Waits for a moment, and passes on the lines and exits. Prints each other line once on standard error, because all
  * workers have the same messages. The second interrupt kills the workers. Returns false if none runs any more. */
-bool pool_serve(struct worker_pool *p);
-/* Kills the workers. pool_serve() reports their exits. */
-void pool_kill(const struct worker_pool *p);
+bool worker_pool_serve(struct worker_pool *p);
+/* Kills the workers. worker_pool_serve() reports their exits. */
+void worker_pool_kill(const struct worker_pool *p);
 /* Waits for the helpers, unless a second interrupt arrives, and frees the content. */
-void pool_end(struct worker_pool *p);
+void worker_pool_end(struct worker_pool *p);
 
 #endif

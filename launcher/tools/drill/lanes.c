@@ -94,7 +94,7 @@ static void add_lanes(struct lanes *lanes, size_t n_trials)
     const struct worker_spec lane = {.run = lane_run, .arg = lanes->options, .reports_errors = true};
     while (!lanes->output->problem && lanes->pool.n < n_trials && lanes->pool.n < (size_t)lanes->options->jobs) {
         char *why = NULL;
-        if (!pool_add(&lanes->pool, &lane, &why)) drill_output_stop(lanes->output, EXIT_NO_ENSEMBLE, why);
+        if (!worker_pool_add(&lanes->pool, &lane, &why)) drill_output_stop(lanes->output, EXIT_NO_ENSEMBLE, why);
         free(why);
     }
 }
@@ -113,11 +113,11 @@ void lanes_run(struct drill_options *options, struct drill_output *output)
         if (lanes.has_plan) add_lanes(&lanes, output->n);
         if (*interrupts)
             drill_output_stop(output, EXIT_INTERRUPTED, "interrupted; the remaining faults were not tried");
-        if (output->problem) pool_kill(&lanes.pool);
+        if (output->problem) worker_pool_kill(&lanes.pool);
         show_progress(&lanes);
-    } while (pool_serve(&lanes.pool));
+    } while (worker_pool_serve(&lanes.pool));
 
-    pool_end(&lanes.pool);
+    worker_pool_end(&lanes.pool);
     progress_hide();
     interrupts_release();
     for (size_t i = 0; i < json_array_size(lanes.kept); i++)

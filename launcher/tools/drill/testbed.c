@@ -245,6 +245,7 @@ static bool run_setup(struct testbed *t)
                                 .prepare = enter_setup,
                                 .arg = &surroundings};
     if (!guard_begin(&t->setup, &shell, GUARD_KEEPS_GROUP, &why)) testbed_fail(t, EXIT_NO_ENSEMBLE, why);
+    if (t->setup.pid) worker_report_helper(t->setup.pid);
     json_decref(variables);
 
     int status = 0;

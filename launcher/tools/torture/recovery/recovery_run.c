@@ -176,7 +176,7 @@ static void assign(struct recovery *r, size_t worker)
 static void start_worker(struct recovery *r)
 {
     char *why = NULL;
-    r->is_broken = !pool_add(&r->pool, &(struct worker_spec){.run = work, .arg = r->o}, &why);
+    r->is_broken = !worker_pool_add(&r->pool, &(struct worker_spec){.run = work, .arg = r->o}, &why);
     if (r->is_broken)
         talk_fail(EXIT_FAILED, xasprintf("%s; use fewer --jobs", why));
     else
@@ -242,11 +242,11 @@ int recovery_run(struct recovery_options *o)
                          .wanted = workers_for(o),
                          .until_us = o->limit_us ? clock_us() + o->limit_us : INT64_MAX};
     start_worker(&r);
-    while (pool_serve(&r.pool)) {
+    while (worker_pool_serve(&r.pool)) {
         schedule(&r);
         output_progress(r.output);
     }
-    pool_end(&r.pool);
+    worker_pool_end(&r.pool);
 
     int exit = output_end(r.output, r.is_broken);
     interrupts_release();
