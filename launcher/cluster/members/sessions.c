@@ -40,6 +40,12 @@ static void add_connection(struct sessions *s, struct connection c)
 
 /* --- the reports of zkserver --- */
 
+/* The status has already waited for a silent server. */
+static bool is_omitted(const struct cluster *cluster, const struct server_status *server)
+{
+    return cluster->only_displays && server->state == SERVER_SILENT;
+}
+
 /* Sends the request `usage` or `counts`. Returns the last line of the answer, a new reference; NULL on failure. */
 static json_t *ask_servers(const struct cluster *cluster, const struct cluster_status *status, const char *cmd)
 {
@@ -50,11 +56,9 @@ static json_t *ask_servers(const struct cluster *cluster, const struct cluster_s
         return NULL;
     }
 
-    /* The status has already waited for the silent servers. */
     json_t *omitted = json_array();
     servers_each(server, status)
-        if (cluster->only_displays && server->state == SERVER_SILENT)
-            json_array_append_new(omitted, json_integer(server->id));
+        if (is_omitted(cluster, server)) json_array_append_new(omitted, json_integer(server->id));
 
     json_t *request = OBJECT(usage_request, (cmd, cmd), (timeout_ms, WITHIN_MS), (omitted, omitted));
     json_t *end = control_run(&control, request, NULL);
@@ -285,7 +289,8 @@ void sessions_read(struct sessions *s, const struct cluster *cluster, const stru
     for (size_t i = 0; i < status->n; i++) {
         const struct server_status *server = &status->servers[i];
         bool serves = server_has_role(server) || server->state == SERVER_READ_ONLY;
-        if (serves && !numbers_contain(FIELD(end, result_line, reported), server->id))
+        bool is_reported = numbers_contain(FIELD(end, result_line, reported), server->id);
+        if (serves && !is_reported && !is_omitted(cluster, server))
             send_words(base, security_monitor(status->dir), server->client, &replies[i]);
     }
     event_base_dispatch(base);
