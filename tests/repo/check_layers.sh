@@ -232,7 +232,7 @@ check_raw_calls() {
 # launcher/cluster/setup/write/write.h. The other files in these lists write or delete only what the launcher has named itself.
 check_user_files() {
     banned_except "$1" 'fopen\(.*, "[wa]|freopen\(|[^_a-z]creat\(|O_TRUNC|json_dump_file\(|[^_a-z]rename(at)?\(|file_replace\(' \
-        'output_file|wallclock_steps|attached|made|running|topology|start_record|release|security|ops_name|sandbox_linux|test_report|phases|apache|saves|usage|history_mark'
+        'output_file|wallclock_steps|attached|made|running|topology|start_record|release|security|ops_name|sandbox_linux|test_report|phases|apache|saves|usage|history_mark|protocol_number'
     banned_except "$1" 'remove_tree(_leaving)?\(' 'running|release|cluster_handle|supervisor|original_data'
 }
 
