@@ -8,11 +8,11 @@
 #include "base/text/typed.h"
 #include "base/xalloc.h"
 #include "launcher/cluster/faults/common/at_request.h"
+#include "launcher/cluster/network/stand_in.h"
 #include "launcher/protocol/outcome.h"
 #include "launcher/protocol/services.h"
 #include "launcher/system/text.h"
 #include "launcher/tools/drill/drill_plan.h"
-#include "launcher/tools/drill/stand_in.h"
 #include "launcher/tools/drill/znode_changes.h"
 #include "os/clock.h"
 
@@ -44,16 +44,19 @@ static void hold_fault_until(struct strike *s, int64_t until_us)
     }
 }
 
-/* Sets the story to a text, the time since a moment, and a period. Takes ownership of the text. */
-static void set_timed_story(struct strike *s, char *text, int64_t since_us)
+/* Appends words to the story. If since_us is not 0, the time since then and a period follow. Takes ownership of the
+ * words. */
+static void add_story(struct strike *s, char *words, int64_t since_us)
 {
     struct bytes b = {0};
-    bytes_printf(&b, "%s ", text);
-    put_duration(&b, clock_us() - since_us);
-    bytes_printf(&b, ".");
+    bytes_printf(&b, "%s%s%s", s->story ? s->story : "", s->story ? " " : "", words);
+    if (since_us) {
+        put_duration(&b, clock_us() - since_us);
+        bytes_u8(&b, '.');
+    }
     free(s->story);
     s->story = bytes_text(&b);
-    free(text);
+    free(words);
 }
 
 /* Returns the number of connected sessions that last longer than a few requests. */
@@ -110,20 +113,20 @@ static void kill_first_server(struct strike *s)
     free(target);
 }
 
-/* Since 3.9.3, Apache's Java client gives up its session after 4/3 of the timeout. before: the start of the story. */
-static void hold_outage(struct strike *s, bool has_session, const char *before)
+/* Since 3.9.3, Apache's Java client gives up its session after 4/3 of the timeout. */
+static void hold_outage(struct strike *s, bool has_session)
 {
     if (!testbed_run(s->testbed, "kill all")) return;
 
     int64_t began_us = clock_us(), lasts_us = (s->sampler->timeout_us * 4 / 3) + GIVING_UP_US;
     hold_fault_until(s, began_us + (has_session ? lasts_us : WITHOUT_SESSION_US));
-    set_timed_story(s, xasprintf("%sAll servers were down for", before), began_us);
+    add_story(s, xstrdup("All servers were down for "), began_us);
     testbed_run(s->testbed, "start all");
 }
 
 static void kill_all_servers(struct strike *s)
 {
-    hold_outage(s, count_lasting(s->sampler) > 0, "");
+    hold_outage(s, count_lasting(s->sampler) > 0);
 }
 
 static void move_servers(struct strike *s)
@@ -283,21 +286,18 @@ static void interrupt_recovery(struct strike *s)
     int64_t session = lose(&(struct loss){s, within_us, "", .cause = expire_when_armed});
     if (s->omitted || s->testbed->problem) return;
 
-    hold_outage(s, true,
-                session ? "Each session was expired, and the first request of a new session was lost. "
-                        : "Each session was expired, and no new session sent a request. ");
+    add_story(s, xstrdup(session ? "The first request of a new session was lost." : "No request followed."), 0);
+    hold_outage(s, true);
 }
 
 /* --- watches --- */
-
-#define NO_WATCH "the service has no watch that a write can fire without harm"
 
 static const char *lacks_watch(const struct sampler *o)
 {
     struct usage_list watches = watches_to_fire(o, NULL);
     bool has_watch = watches.n > 0;
     usage_list_free(&watches);
-    return has_watch ? NULL : NO_WATCH;
+    return has_watch ? NULL : "the service has no watch that a write can fire without harm";
 }
 
 static void fire_watches(struct loss *l)
@@ -307,8 +307,7 @@ static void fire_watches(struct loss *l)
     if (l->watches.n == 0)
         s->omitted = xstrdup("the watched znodes refuse a write");
     else
-        s->story =
-            xasprintf("Writes that changed no data fired %zu watch%s.", l->watches.n, l->watches.n > 1 ? "es" : "");
+        s->story = xasprintf("Writes that changed no data fired %zu of the watches.", l->watches.n);
 }
 
 static void change_znodes(struct strike *s)
@@ -324,7 +323,7 @@ static void lose_read(struct strike *s)
     const char *pattern = s->trial->aim;
     struct loss l = {s, REQUEST_WITHIN_US, .cause = fire_watches, .watches = watches_to_fire(s->sampler, pattern)};
     if (l.watches.n == 0) {
-        s->omitted = xstrdup(*pattern ? "the service has no such watch that a write can fire without harm" : NO_WATCH);
+        s->omitted = xstrdup("the service has no such watch that a write can fire without harm");
         return;
     }
 
@@ -336,10 +335,7 @@ static void lose_read(struct strike *s)
         json_decref(testbed_request(s->testbed, "drop-clients --session 0x%" PRIx64, (uint64_t)l.session));
         watches_await_reads(s->sampler, &l.watches, l.session, s->routine);
         s->instance = sampler_instance_of(s->sampler, l.session);
-        free(s->story);
-        s->story = xasprintf("A write that changed no data fired the watch on %s. The connection broke before the "
-                             "server executed the next read of that path.",
-                             pattern);
+        add_story(s, xasprintf("The connection broke before the server executed the next read of %s.", pattern), 0);
     } else if (!s->omitted) {
         s->omitted = xstrdup("the service has not read the path within 8 s after the event");
     }
@@ -392,8 +388,7 @@ static void await_expiry(struct strike *s, const struct expiry *e, int64_t furth
     hold_fault_until(s, e->n > 0 ? clock_us() + further_us : e->began_us + WITHOUT_SESSION_US);
 }
 
-/* If a lock changes hands, waits for a new owner, and returns in the middle of its turn. Its instance is then struck.
- */
+/* If a lock changes hands, waits for a new owner, selects its instance, and returns in the middle of its turn. */
 static void await_turn(struct strike *s)
 {
     struct sampler *o = s->sampler;
@@ -406,9 +401,7 @@ static void await_turn(struct strike *s)
     while (after_us && sampler_look(o)) {
         const struct lock_turn turn = handovers_next_turn(&o->handovers, after_us);
         int owner = turn.session ? sampler_instance_of(o, turn.session) : 0;
-        bool may_be_struck = s->trial->instance
-                                 ? owner == s->trial->instance
-                                 : owner && !drill_plan_spares(s->testbed->options, s->trial->fault, owner);
+        bool may_be_struck = drill_trial_may_strike(s->trial, s->testbed->options, owner);
         if (may_be_struck && o->at_us >= turn.due_us) {
             s->instance = owner;
             break;
@@ -464,10 +457,9 @@ static void cut_instance(struct strike *s)
     else
         await_expiry(s, &e, TAKEOVER_US);
 
-    char *who = cuts_all ? xstrdup("The service") : xasprintf("Instance %d", s->instance);
-    set_timed_story(s, xasprintf("%s reached no server for", who), e.began_us);
+    s->story = cuts_all ? xstrdup("The service") : xasprintf("Instance %d", s->instance);
+    add_story(s, xstrdup("reached no server for "), e.began_us);
     if (testbed_run(s->testbed, "heal") && is_hidden) await_expiry(s, &e, 0);
-    free(who);
     free(e.sessions);
 }
 
@@ -478,7 +470,7 @@ static void freeze_instance(struct strike *s)
     struct expiry e = expiry_begin(s);
     await_expiry(s, &e, TAKEOVER_US);
     testbed_order(s->testbed, "resume", s->instance);
-    set_timed_story(s, xasprintf("Instance %d was paused for", s->instance), e.began_us);
+    add_story(s, xasprintf("Instance %d was paused for ", s->instance), e.began_us);
     free(e.sessions);
 }
 
@@ -535,23 +527,20 @@ static void start_without_quorum(struct strike *s)
     }
     stand_in_close(&stand_in);
 
-    set_timed_story(
-        s, xasprintf("Instance %d was stopped, and started without a quorum, which returned after", s->instance),
-        began_us);
+    add_story(s, xasprintf("Instance %d was stopped, and started without a quorum, which returned after ", s->instance),
+              began_us);
     testbed_run(s->testbed, "start all");
 }
 
 static void start_without_name(struct strike *s)
 {
     kill_first_server(s);
-    if (s->omitted || !testbed_run(s->testbed, "drop-name down")) return;
+    if (s->omitted) return;
 
     stop_instance(s);
+    testbed_run(s->testbed, "drop-name down");
     testbed_order(s->testbed, "start", s->instance);
-    char *story =
-        xasprintf("%s Its name did not resolve. Instance %d was then stopped and started.", s->story, s->instance);
-    free(s->story);
-    s->story = story;
+    add_story(s, xasprintf("Its name did not resolve when instance %d was restarted.", s->instance), 0);
 }
 
 /* --- the table --- */
@@ -591,7 +580,8 @@ const struct drill_fault drill_faults[DRILL_FAULTS] = {
     {"new-addresses", "new addresses", "with --hostnames: each server restarts with a new address", STRIKES_SERVERS,
      move_servers,
      .remedy = "Pass the names of the servers to the client, and resolve them before each attempt to connect. "
-               "go-zookeeper 1.0.4 resolves them only once, so it needs a HostProvider of your own.",
+               "go-zookeeper 1.0.4 resolves them only once, so it needs a HostProvider of your own. A JVM caches an "
+               "address for 30 s.",
      .needs_hostnames = true},
     {"start-without-name", "start without name",
      "with --hostnames: an instance starts while the first server is down and its name does not resolve",
@@ -620,7 +610,7 @@ static int choose_instance(const struct strike *s)
             if (s->sampler->connected[i].instance == instance) rank = 2;
         if (instance == s->routine->leader) rank = 3;
 
-        if (rank <= best_rank || drill_plan_spares(s->testbed->options, s->trial->fault, instance)) continue;
+        if (rank <= best_rank || !drill_trial_may_strike(s->trial, s->testbed->options, instance)) continue;
         best = instance;
         best_rank = rank;
     }
@@ -641,12 +631,10 @@ static const char *find_obstacle(const struct strike *s)
 
 void drill_fault_inject(struct strike *s)
 {
-    const struct drill_trial *trial = s->trial;
-    if (trial->fault->strikes != STRIKES_SERVERS) s->instance = trial->instance ? trial->instance : choose_instance(s);
-
+    if (s->trial->fault->strikes != STRIKES_SERVERS) s->instance = choose_instance(s);
     const char *obstacle = find_obstacle(s);
     if (obstacle)
         s->omitted = xstrdup(obstacle);
     else
-        trial->fault->inject(s);
+        s->trial->fault->inject(s);
 }

@@ -208,10 +208,10 @@ char *drill_plan_problem(const struct drill_options *o)
     return drill_plan_estimate(o) ? NULL : xstrdup("--only and --skip leave no fault");
 }
 
-bool drill_plan_spares(const struct drill_options *o, const struct drill_fault *f, int instance)
+bool drill_trial_may_strike(const struct drill_trial *t, const struct drill_options *o, int instance)
 {
-    char *name = xasprintf("%s:%d", f->name, instance);
+    char *name = xasprintf("%s:%d", t->fault->name, instance);
     bool is_skipped = contains(o->skipped, name);
     free(name);
-    return is_skipped;
+    return t->instance ? instance == t->instance : instance && !is_skipped;
 }

@@ -32,7 +32,7 @@ size_t drill_plan_estimate(const struct drill_options *o);
 /* Returns the array of the trials in their order, a new reference. Without a sampler and its routine, it contains those
  * that each service gets. */
 json_t *drill_plan_new(const struct drill_options *o, const struct sampler *s, const struct routine *routine);
-/* Returns true if --skip keeps the fault away from this instance. */
-bool drill_plan_spares(const struct drill_options *o, const struct drill_fault *f, int instance);
+/* Returns true if the name of the trial and --skip allow this instance, which is 0 if it is unknown. */
+bool drill_trial_may_strike(const struct drill_trial *t, const struct drill_options *o, int instance);
 
 #endif

@@ -1,11 +1,11 @@
 /* Collects samples, summarises them as a routine, and compares two routines. */
 #include "launcher/tools/drill/routine.h"
 
-#include <ctype.h>
 #include <stdlib.h>
 
 #include "base/xalloc.h"
 #include "control/request_trace.h"
+#include "control/znode_owner.h"
 
 /* The keys of RULE_TRAFFIC. */
 #define SENT      "sent"
@@ -16,9 +16,6 @@ enum {
     REGULAR_SPAN_US = 1500 * 1000,
     /* The last one must be this recent, which it is not if the sender has stopped. */
     REGULAR_AGE_US = 2500 * 1000,
-
-    SEQUENCE_DIGITS = 10,
-    NO_SEQUENCE = -1,
 
     /* The weights of the signs of a leader. Members also register with sequential znodes, so that sign is the weakest.
      */
@@ -132,25 +129,13 @@ void sample_add_silent_session(struct routine_sample *s)
     sample_add(s, RULE_SILENT, 0, SLICE_OF(""));
 }
 
-static int64_t sequence_of(struct slice path)
-{
-    if (path.len < SEQUENCE_DIGITS) return NO_SEQUENCE;
-
-    int64_t number = 0;
-    for (const uint8_t *p = path.p + path.len - SEQUENCE_DIGITS; p < path.p + path.len; p++) {
-        if (!isdigit(*p)) return NO_SEQUENCE;
-        number = (10 * number) + (*p - '0');
-    }
-    return number;
-}
-
 void sample_add_ephemeral(struct routine_sample *s, struct slice path, int instance)
 {
     sample_add(s, RULE_NAME, 0, path);
 
     struct sighting *seen = sample_add(s, RULE_EPHEMERALS, instance, parent_of(path));
 
-    int64_t sequence = sequence_of(path);
+    int64_t sequence = znode_sequence(path, CREATED_UNKNOWN);
     bool is_lowest = seen->sequence == NO_SEQUENCE || sequence < seen->sequence;
     if (sequence != NO_SEQUENCE && is_lowest) seen->sequence = sequence;
 }

@@ -25,8 +25,7 @@ enum {
 
     SAMPLES_LEAST = 4,
     COUNTERS_MOST = 5000, /* after this number, a new mark makes the following looks cheap again */
-    ANSWER_WITHIN_US = 60 * US_PER_S,
-    ANCESTORS_MOST = 64
+    ANSWER_WITHIN_US = 60 * US_PER_S
 };
 
 static bool is_ignored(const struct sampler *s, struct slice path)
@@ -49,15 +48,11 @@ int sampler_instance_of(const struct sampler *s, int64_t session)
 /* Each process of an instance descends from its keeper. */
 static void find_instance(struct sampler *s, const struct connection *c, const json_t *services)
 {
-    pid_t pid = c->pid;
-    for (int i = 0; pid > 1 && i < ANCESTORS_MOST && !map_get(&s->instances, (uint64_t)c->session); i++) {
-        pid = platform_parent_of(pid);
-        for (size_t k = 0; k < json_array_size(services); k++) {
-            const json_t *service = json_array_get(services, k);
-            if (pid && FIELD(service, status_service, keeper) == pid)
-                map_put(&s->instances, (uint64_t)c->session,
-                        &s->testbed->instances[testbed_instance_of(s->testbed, FIELD(service, status_service, id))]);
-        }
+    for (size_t i = 0; i < json_array_size(services) && !map_get(&s->instances, (uint64_t)c->session); i++) {
+        const json_t *service = json_array_get(services, i);
+        int instance = testbed_instance_of(s->testbed, FIELD(service, status_service, id));
+        if (platform_descends_from(c->pid, (pid_t)FIELD(service, status_service, keeper)))
+            map_put(&s->instances, (uint64_t)c->session, &s->testbed->instances[instance]);
     }
 }
 
