@@ -1,6 +1,7 @@
 /* Finds and replaces the ACLs in which a server has masked a digest. */
 #include "launcher/znodes/masked_acls.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -33,8 +34,9 @@ void masked_acls_note_file(struct masked_acls *m, const struct znode_file *f, bo
 {
     for (const struct file_znode *z = f->list; z && z < f->list + f->n; z++) {
         bool is_left_out = z->mode == MODE_EPHEMERAL && !ephemerals;
-        if (!is_left_out && is_masked(vector_trusted(bytes_slice(&z->acl->raw))) && m->n++ == 0)
-            m->path = xstrdup(z->path);
+        struct slice acl = bytes_slice(&z->acl->raw);
+        assert(acl.p); /* it has at least its count */
+        if (!is_left_out && is_masked(vector_trusted(acl)) && m->n++ == 0) m->path = xstrdup(z->path);
     }
 }
 

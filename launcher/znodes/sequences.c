@@ -1,6 +1,7 @@
 /* Finds the parents of imported sequential znodes, and the counters that they need. */
 #include "launcher/znodes/sequences.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -136,8 +137,9 @@ static struct present_znode read_root(struct zk *zk)
 
 static bool may_delete_children(const struct file_znode *z, const struct import_rules *rules)
 {
-    return rules->skip_acl || acl_allows(&rules->auth, vector_trusted(bytes_slice(&z->acl->raw)), PERM_DELETE,
-                                         vector_trusted(bytes_slice(&rules->ids)));
+    struct slice acl = bytes_slice(&z->acl->raw), ids = bytes_slice(&rules->ids);
+    assert(acl.p && ids.p); /* each has at least its count */
+    return rules->skip_acl || acl_allows(&rules->auth, vector_trusted(acl), PERM_DELETE, vector_trusted(ids));
 }
 
 int sequences_plan(struct sequences *s, struct zk *zk, const struct znode_file *f, const struct import *im,

@@ -7,7 +7,12 @@ import harness
 import like_case
 from kazoo.security import OPEN_ACL_UNSAFE, make_acl, make_digest_acl
 
-ROW = "the client ports in the server lines"
+COUNT_PATH_AND_REMEDY = r"\b2 ACLs.* /config\b.*--auth"
+
+
+def port_rows(like):
+    """Returns for each difference in /zookeeper/config whether the twin lists client ports."""
+    return [row["twin"] is not None for row in like["changes"] if "/zookeeper/config" in row["reason"]]
 
 
 class ClientPorts(like_case.Case):
@@ -38,21 +43,20 @@ class ClientPorts(like_case.Case):
 
     def test_differences(self):
         def rows(conf, *options):
-            like = self.objects(self.cluster(), "up", "--dry-run", "--like", conf, *options)[0]["like"]
-            return [row["line"] for row in like["changes"] if "/zookeeper/config" in row["reason"]]
+            return port_rows(self.objects(self.cluster(), "up", "--dry-run", "--like", conf, *options)[0]["like"])
 
         conf = self.original(dict.fromkeys((1, 2, 3), ";2181"))
         self.assertEqual(rows(conf), [])
         for options in ["--listen", "127.0.0.1"], ["--hostnames"], ["--tls=required"]:
-            self.assertEqual(rows(conf, *options), [ROW])
+            self.assertEqual(rows(conf, *options), [False])
         plain = dict.fromkeys((1, 2, 3), "")
         self.assertEqual(rows(self.original(plain), "--listen", "127.0.0.1"), [])
-        self.assertEqual(rows(self.original(plain, "reconfigEnabled=true\n")), ["no client port in the server line"])
+        self.assertEqual(rows(self.original(plain, "reconfigEnabled=true\n")), [True])
 
     @harness.slow
     def test_apache(self):
         self.need_apache()
-        self.assert_differs(self.twin(self.original(dict.fromkeys((1, 2, 3), ";2181")), "--engine", "apache:1")["like"], ROW, None)
+        self.assertEqual(port_rows(self.twin(self.original(dict.fromkeys((1, 2, 3), ";2181")), "--engine", "apache:1")["like"]), [False])
         self.assertEqual(self.listed_ports(), [])
 
 
@@ -79,21 +83,21 @@ class MaskedAcls(like_case.Case):
     def test_a_twin(self):
         options = ["--data", "--admin-port", "1"]
         self.check_opened(self.twin(self.connect, *options))
-        self.assertRegex(" ".join(self.ok(self.cluster("text"), "up", "--like", self.connect, *options).split()), "2 ACLs are masked.* /config .*--auth")
+        self.assertRegex(" ".join(self.ok(self.cluster("text"), "up", "--like", self.connect, *options).split()), COUNT_PATH_AND_REMEDY)
 
         status = self.twin(self.connect, *options, "--auth", "digest:app:secret", name="owner")
         self.assertEqual(status["like"]["data"]["masked_acls"], 0)
         self.assertEqual(self.kazoo(status["connect"], auth_data=[("digest", "app:secret")]).get_acls("/config")[0], self.OWNED)
 
     def test_an_export(self):
-        attached, warning = self.cluster("attached"), "2 ACLs are masked.* /config.*--auth"
+        attached = self.cluster("attached")
         self.ok(attached, "attach", self.connect)
         _, out, err = self.pc(attached, "export", "-")
         self.assertEqual([row["path"] for row in json.loads(out)["znodes"]], ["/config", "/config/child", "/frozen"])
-        self.assertRegex(err, warning)
+        self.assertRegex(err, COUNT_PATH_AND_REMEDY)
         for expected, args in (0, ["/frozen"]), (0, ["--auth", "digest:app:secret"]), (2, []):
             self.assertEqual(self.objects(attached, "export", "all.json", *args)[0]["masked_acls"], expected)
 
-        self.assertRegex(self.pc(self.up(1, "copy"), "import", "all.json")[2], warning)
+        self.assertRegex(self.pc(self.up(1, "copy"), "import", "all.json")[2], COUNT_PATH_AND_REMEDY)
         conf = self.write("zoo.cfg", "dataDir=/data\nclientPort=2181\n")
         self.check_opened(self.twin(conf, "--data-from", os.path.join(self.folder, "all.json")))

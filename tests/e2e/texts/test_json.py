@@ -143,7 +143,7 @@ class Json(network_case.Case):
         self.objects(None, "torture", "--recovery", "--only", "DIFF voted kill")
         run("traffic", "--for", "2s")
         self.assertEqual(len(self.objects(None, "learn", "2")), 1)
-        self.assertGreater(len(self.objects(None, "explore", "--faults", "request-lost", "--", ensemble.program("zkcli"), "create", "/a", code=4)), 1)
+        self.assertGreater(len(self.objects(None, "explore", "--faults", "request-lost", "--", ensemble.program("zkcli"), "create", "/a")), 1)
         self.objects(None, "drill", "--", "true", code=4)
         self.assertTrue(self.objects(None, "postmortem", os.path.join(DOCS, "..", "outage", "zk1.log")))
         self.attached(self.status(folder)["connect"])
