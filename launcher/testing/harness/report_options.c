@@ -95,6 +95,7 @@ bool again_parse(struct again *a, const struct command *c, struct globals *g, in
 {
     if (!command_parse_noting(c, g, argc, argv, &(struct option_listener){note_option, a}, exit)) return false;
     a->command = argv + optind;
+    if (a->start) return true;
 
     struct bytes start = {0};
     char *call = program_call("pseudo-cluster"), *program = take_word(&(const char *){call});

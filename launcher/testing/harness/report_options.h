@@ -48,7 +48,7 @@ struct again {
     bool selects_first;  /* the options that select the result come before the repeated ones */
 
     /* Set by again_parse(). */
-    char *start;          /* the program and the name of the tool */
+    const char *start;    /* the program and the name of the tool, unless the caller has set it */
     struct bytes options; /* each after a blank */
     char *const *command; /* the operands, terminated by NULL */
 };

@@ -50,7 +50,8 @@ struct torture_options {
 enum { SECONDS_MS = 30000, PAIRS_MS = 300000, ROUND_MS = 120000, CLIENTS = 6, RATE = 800 };
 
 static struct torture_options given = {.n = 3, .seed = -1};
-static struct again again = {.omitted = " only faults seconds seed keep jobs junit report "};
+static struct again again = {.start = "pseudo-cluster torture --recovery",
+                             .omitted = " recovery only faults seconds seed keep jobs junit report "};
 
 static const struct option_row option_rows[] = {
     {.name = "seconds",
