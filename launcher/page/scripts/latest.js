@@ -120,12 +120,16 @@ function describe(episode, present, isLast, { lines, otherCount }) {
   };
 }
 
+const LINES_IN_FULL = 3; // more lines are smaller and shorter, so that each needs one row
 const clientList = html("ul", { class: "clients" });
 
 /** Updates the lines about the clients in their place, because their durations change while the user reads or clicks the card.
  * @param {Clients} clients */
 function showClientLines({ lines, others }) {
-  const items = lines.map(({ name, text, cause }) => html("li", { class: cause ? "bad" : null, "data-service": name }, html("b", {}, name), ` ${text}`));
+  const isMany = lines.length > LINES_IN_FULL;
+  clientList.classList.toggle("many", isMany);
+  const items = lines.map(({ name, text, cause }) =>
+    html("li", { class: cause ? "bad" : null, "data-service": name }, html("b", {}, name), ` ${isMany ? text.replace(" ephemeral znode", " znode") : text}`));
   if (others) items.push(html("li", {}, ...prose(others)));
   for (const [i, item] of items.entries()) {
     const old = clientList.children[i];

@@ -20,7 +20,8 @@ import { duration } from "./show.js";
  * @typedef {{state: string, waited: number, isLate: boolean, hasOtherSession: boolean, znodes: ?Comparison}} Knowledge
  *   What only the live page knows about a service. waited: the time since the loss. isLate: it has had the time to reconnect.
  */
-/** @typedef {{name: string, text: string, cause?: string}} Line cause: the key of its remedy, if the service needs a change. */
+/** @typedef {{name: string, text: string, cause?: string, isAway?: boolean}} Line
+ *   cause: the key of its remedy, if the service needs a change. isAway: the service has not replaced its connection. */
 
 const PATHS_NAMED = 2; // more missing znodes are counted
 
@@ -97,7 +98,7 @@ export function serviceLine(name, losses, known) {
   const ended = losses.filter(({ isKept }) => !isKept);
   const replaced = ended.filter(({ successor }) => successor);
   if (ended.length === 0) return { name, text: `reconnected ${afterSlowest(losses)}, and kept its session${losses.length > 1 ? "s" : ""}` };
-  if (replaced.length === 0) return { name, ...describeAbsence(ended, known) };
+  if (replaced.length === 0) return { name, isAway: true, ...describeAbsence(ended, known) };
 
   const opened = replaced.length > 1 ? `${replaced.length} new sessions` : "a new session";
   const lacking = replaced.length < ended.length ? ` for ${ended.length} lost ones` : "";

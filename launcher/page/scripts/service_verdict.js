@@ -97,7 +97,10 @@ function hasHadTime(name, since, { stopped, cluster }, now) {
   return !stopped && cluster?.broken.length === 0 && now - freeSince >= patience;
 }
 
-/** Returns the lines about the services of an episode, those with a cause first, and the line and the number of the other clients.
+/** @param {import("./service_lines.js").Line} line */
+const urgencyOf = ({ cause, isAway }) => 2 * Number(Boolean(cause)) + Number(Boolean(isAway));
+
+/** Returns the lines about the services of an episode, the urgent ones first, and the line and the number of the other clients.
  * @param {Incident[]} shown The incidents of the episode.
  * @param {State} present
  * @param {number} now By the clock of events. */
@@ -115,7 +118,7 @@ export function describeClients(shown, present, now) {
   });
 
   return {
-    lines: [...lines.filter(({ cause }) => cause), ...lines.filter(({ cause }) => !cause)],
+    lines: lines.sort((a, b) => urgencyOf(b) - urgencyOf(a)),
     others: otherClientsLine(all),
     otherCount: new Set(all.filter(({ service }) => !service).map(({ session }) => session)).size,
   };

@@ -48,7 +48,8 @@ class Verdict(browser.Browser):
 
         path = os.path.join(self.folder, "incidents.html")
         self.ok(folder, "timeline", "--html", path)
-        for self.address in self.address, "file://" + path:
+        for address in [self.address, "file://" + path]:
+            self.address = address
             seen = self.see("allEvents")
             self.assertRegex("\n".join(seen["lines"]), "(?s)service b lost its connection.*service b opened a new session")
             self.assertRegex("\n".join(seen["sentences"]), "(?m)^service " + session_only)
@@ -86,6 +87,6 @@ class Verdict(browser.Browser):
         moved, = self.cards(folder, ["kill leader", *kept, "^Clients without spawn: 2 reconnected$"], picture="ten-services-election")
         self.assertEqual((len(moved["lines"]), moved["remedy"]), (11, ""))
 
-        restored = [f"^{name} {RESTORED}" for name in names if name != "worker-7"]
+        restored = [f"^{name} opened a new session {AFTER}, and has its znode again$" for name in names if name != "worker-7"]
         expired, = self.cards(folder, ["expire --all", *restored, "/worker-7 is missing", "2 lost their sessions"], picture="ten-services")
         self.assertEqual((len(expired["lines"]), expired["lines"][0].split()[0], expired["hidden"]), (11, "worker-7", []))
