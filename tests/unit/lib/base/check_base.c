@@ -381,6 +381,24 @@ static uint32_t crc32_slowly(const uint8_t *p, size_t n)
     return ~crc;
 }
 
+TEST(utf16_is_decoded_across_pieces)
+{
+    static const uint8_t text[] = {'a', 0, 'a', 0, 0x3d, 0xd8, 0x00, 0xde, 'b', 0};
+    for (size_t cut = 2; cut <= sizeof text; cut += 2) {
+        struct text_decoder d = {0};
+        struct bytes out = {0};
+        text_decoder_put(&d, &out, text, cut);
+        text_decoder_put(&d, &out, text + cut, sizeof text - cut);
+        ck_assert_str_eq(bytes_text(&out), "aa\U0001f600b");
+        ck_assert(!d.is_malformed);
+        bytes_free(&out);
+
+        bytes_put(&out, text, cut);
+        ck_assert(text_decode(&out) == (cut != 6));
+        bytes_free(&out);
+    }
+}
+
 TEST(crc32)
 {
     uint8_t bytes[300];
