@@ -89,12 +89,37 @@ static bool is_held(const char *dir, const char *inside)
     return held;
 }
 
+#define BESIDE_SUFFIX ".tmp"
+
+char *running_create_beside(const char *folder)
+{
+    char *parent = xasprintf("%s" BESIDE_SUFFIX, folder), *path = xasprintf("%s/XXXXXX", parent);
+    bool exists = mkdir(parent, 0700) == 0 && chmod(parent, 0711) == 0;
+    exists = exists && mkdtemp(path) && chmod(path, 0711) == 0;
+    free(parent);
+    if (!exists) free(path);
+    return exists ? path : NULL;
+}
+
+void running_keep_beside(const char *folder, const char *beside)
+{
+    char *inside = xasprintf("%s/tmp", folder);
+    rename(beside, inside);
+    free(inside);
+}
+
 void running_remove_beside(const char *folder)
 {
     char *path = xasprintf("%s" BESIDE_SUFFIX, folder);
     struct stat st;
     if (lstat(path, &st) == 0 && S_ISDIR(st.st_mode) && st.st_uid == geteuid()) remove_tree(path);
     free(path);
+}
+
+void running_discard(const char *folder)
+{
+    running_remove_beside(folder);
+    remove_tree(folder);
 }
 
 /* Deletes the folder of a killed supervisor if its owner has exited. Returns false if the owner is running, because it
@@ -104,10 +129,7 @@ static bool sweep(const char *dir)
     char *path = xasprintf("%s/%s", dir, OWNER_PATH);
     bool owned = *dir == '/' && access(path, F_OK) == 0, held = owned && is_held(dir, OWNER_PATH);
     free(path);
-    if (owned && !held) {
-        running_remove_beside(dir);
-        remove_tree(dir);
-    }
+    if (owned && !held) running_discard(dir);
     return !held;
 }
 

@@ -21,10 +21,15 @@ void running_release(const char *folder);
  * ensemble is not temporary. */
 int running_open_owner(const char *folder);
 
-/* The suffix of a folder beside that of a temporary ensemble, for files that other users must reach. */
-#define BESIDE_SUFFIX ".tmp"
-/* Deletes that folder if it exists and belongs to this user. */
+/* The folder of a temporary ensemble is private, so files that other users must reach lie beside it, below a random
+ * name that they cannot list. Creates that folder, and returns its path, which the caller frees; NULL with errno. */
+char *running_create_beside(const char *folder);
+/* Moves that folder to `tmp` in the folder of the ensemble, so that it is kept. */
+void running_keep_beside(const char *folder, const char *beside);
+/* Deletes the files beside the folder, if they belong to this user. */
 void running_remove_beside(const char *folder);
+/* Deletes the folder of a temporary ensemble that has ended, and the files beside it. */
+void running_discard(const char *folder);
 
 /* Returns the folders of all running clusters, sorted and terminated by NULL. The caller frees them with
  * running_free(). Removes killed supervisors from the list, and deletes their folders if the owner has exited. */

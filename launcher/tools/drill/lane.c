@@ -5,12 +5,12 @@
 
 #include "base/text/typed.h"
 #include "base/xalloc.h"
+#include "launcher/cluster/running.h"
 #include "launcher/system/exits.h"
 #include "launcher/testing/services/service_block.h"
 #include "launcher/tools/drill/drill_plan.h"
 #include "launcher/tools/drill/result_line.h"
 #include "os/clock.h"
-#include "os/files/folder.h"
 
 enum {
     /* The wait for a steady routine after a fault. A service that never has one is tried with the steady parts. */
@@ -214,7 +214,7 @@ static bool try_fault(struct lane *l, const struct drill_trial *trial)
 
     record.took_us = clock_us() - began_us;
     if (has_result && !is_repeated) worker_report(result_line_new(&record));
-    if (kept && is_repeated) remove_tree(kept);
+    if (kept && is_repeated) running_discard(kept);
     free(record.dropped.all);
     free(kept);
     free(blocks);

@@ -148,19 +148,15 @@ static char *create_folder(struct testbed *t, const char *name)
     return NULL;
 }
 
-/* The folder of the cluster is private, but a service can change its user. So its folders lie beside that one, below a
- * random name that other users cannot list. */
+/* A service can change its user, so its folders do not lie in the private folder of the cluster. */
 static bool create_folders(struct testbed *t)
 {
-    char *beside = xasprintf("%s" BESIDE_SUFFIX, t->ensemble.cluster.dir);
-    t->folders = xasprintf("%s/XXXXXX", beside);
-    bool exists = mkdir(beside, 0700) == 0 && chmod(beside, 0711) == 0;
-    exists = exists && mkdtemp(t->folders) && chmod(t->folders, 0711) == 0;
-    if (!exists)
-        testbed_fail(t, EXIT_NO_ENSEMBLE, xasprintf("cannot create the folder %s: %s", beside, strerror(errno)));
-    free(beside);
-
-    if (exists) free(create_folder(t, SHARED_FOLDER));
+    const char *dir = t->owner.cluster.dir;
+    t->folders = running_create_beside(dir);
+    if (t->folders)
+        free(create_folder(t, SHARED_FOLDER));
+    else
+        testbed_fail(t, EXIT_NO_ENSEMBLE, xasprintf("cannot create a folder beside %s: %s", dir, strerror(errno)));
     return !t->problem;
 }
 
@@ -383,10 +379,8 @@ char *testbed_close(struct testbed *t, bool has_failed)
     t->owner.keep = has_failed && t->options->keep;
     char *kept = t->owner.keep ? xstrdup(t->owner.cluster.dir) : NULL;
     if (kept) worker_report(OBJECT(drill_private_line, (keeps, kept)));
-    char *kept_folders = cluster_path(&t->owner.cluster, "tmp");
-    if (kept && t->folders) rename(t->folders, kept_folders);
+    if (kept && t->folders) running_keep_beside(kept, t->folders);
     running_remove_beside(t->owner.cluster.dir);
-    free(kept_folders);
     free(t->folders);
     t->folders = NULL;
 

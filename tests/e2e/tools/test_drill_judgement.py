@@ -94,11 +94,13 @@ class Judgement(Case):
 
     def test_the_explanation_fits_the_failure(self) -> None:
         degraded = "pseudo-cluster assert serving = 3 || { echo first; echo degraded; exit 7; }"
+        # The first process is the oldest at its judgement, so the run without a fault is long enough for the second one.
+        slow_at_first = ["--", "sh", "-c", 'mkdir first && sleep 6; exec "$@"', "sh", *service("watches-once")[1:]]
         again, exists, check, shared = self.side_by_side(
             lambda: self.drill("session-expired,frozen", *service("twice"), code=1)["frozen"],
             lambda: self.drill("start-in-outage", "--within", "20s", *service("creates-once"), code=1)["start-in-outage"],
             lambda: self.drill("leader-dies", "--lazy", "--check", degraded, "--", *IDLE, code=1)["leader-dies"],
-            lambda: self.pc(None, "drill", "--only", "leader-dies,session-expired", "--within", "1s", "--setup", "echo >>setups", *service("watches-once"))[1])
+            lambda: self.pc(None, "drill", "--only", "leader-dies,session-expired", "--within", "1s", "--setup", "echo >>setups", *slow_at_first)[1])
         self.assertIn("session-expired,frozen", shlex.split(again["again"]))
         self.assertNotIn("--ignore", again["remedy"])
         self.assertIn("ephemeralOwner", exists["remedy"])
