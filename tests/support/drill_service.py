@@ -21,6 +21,7 @@ usage: drill_service.py [DEFECT]
   disowns-job      like jobs, but after a lost reply it takes its own znode for that of another instance
   jobs             no defect: it claims /job for each job, instead of competing for the lock
   many-kinds       no defect: it reads 18 znodes regularly
+  observes         no defect: it watches several znodes, and appends their events to the file `events`
   lazy-cache       no defect: it would read the changed /config only on demand
   warms-up         no defect: it writes /cache only for its first seconds
   crowded          no defect: it has 10,000 watches and 1,000 ephemeral znodes"""
@@ -113,6 +114,23 @@ def read_many(zk):
                 zk.exists("/items/" + letter)
 
 
+def observe(zk):
+    def get(path, watcher):
+        return zk.get(path, watcher)[0]
+
+    def follow(read, path):
+        def on_event(event):
+            with open("events", "a", encoding="utf-8") as events:
+                print(event.type, path, read(path, on_event), file=events)
+        read(path, on_event)
+
+    zk.set("/orders", b"own")
+    for path in "/config", "/orders", "/readonly", "/zookeeper/config":
+        follow(get, path)
+    for path in "/lock", "/container", "/readonly":
+        follow(zk.get_children, path)
+
+
 def warm_up(zk):
     until = time.monotonic() + 5.5
     while time.monotonic() < until:
@@ -147,7 +165,7 @@ def main():
             due.set()
 
     zk.add_listener(listen)
-    tasks = {"warms-up": warm_up, "many-kinds": read_many, **dict.fromkeys(["jobs", "keeps-job", "disowns-job"], do_jobs)}
+    tasks = {"warms-up": warm_up, "many-kinds": read_many, "observes": observe, **dict.fromkeys(["jobs", "keeps-job", "disowns-job"], do_jobs)}
     if DEFECT != "tries-once":
         threading.Thread(target=tasks.get(DEFECT, write_orders), args=[zk], daemon=True).start()
 

@@ -185,6 +185,7 @@ class Faults(Case):
         suite = xml.etree.ElementTree.parse(os.path.join(self.folder, "j.xml")).getroot()[0]
         self.assertEqual(([case.get("name") for case in suite], suite.get("failures")), (trials, "0"))
         self.assertGreater(lines["outage"]["took_us"], (4 * 4 / 3 + 2 + 4) * 1e6)
+        self.assertGreater(lines["frozen"]["took_us"], (3 + 4 + 4) * 1e6)  # the expiry, the takeover, and a routine
         self.assertEqual(self.folders(), [])
 
     def test_each_rule_of_the_routine_finds_its_defect(self) -> None:
@@ -197,17 +198,20 @@ class Faults(Case):
                                  [("sessions", None, 1, 2)], [("writers", "/orders", 1, 0), ("senders", None, 1, 0)]])
 
     def test_each_aimed_fault_finds_its_defect(self) -> None:
-        *found, jobs, cache = self.side_by_side(
+        setup = "; ".join("pseudo-cluster cli " + line for line in ["create /config 0", "set /config 1", "create -c /container", "create /readonly 1 world:anyone:r"])
+        *found, jobs, cache, _ = self.side_by_side(
             lambda: self.differences("reply-lost:create /job", *service("disowns-job")),
             lambda: self.differences("request-lost:delete /job", *service("keeps-job")),
             lambda: self.differences("znode-changes", *CONFIG, *service("one-shot")),
             lambda: self.differences("read-lost:/config", *CONFIG, *service("drops-read")),
             lambda: self.differences("second-outage", "--within", "3s", *service("tries-once")),
             lambda: self.drill("--only", "reply-lost:create /job,request-lost:delete /job", *service("jobs"))["end"],
-            lambda: self.drill("--only", "znode-changes,read-lost", *CONFIG, *service("lazy-cache")))
+            lambda: self.drill("--only", "znode-changes,read-lost", *CONFIG, *service("lazy-cache")),
+            lambda: self.drill("--only", "znode-changes", "--setup", setup, *service("observes")))
         for differences, expected in zip(found, [("results", "create /job")] * 2 + [("watch", "/config")] * 2 + [("ephemerals", "/members")]):
             self.assertIn(expected, [difference[:2] for difference in differences])
         self.assertEqual((jobs["survived"], cache["znode-changes"]["result"], cache["read-lost:/config"]["result"]), (2, "survived", "omitted"))
+        self.assertEqual(sorted(pathlib.Path(self.folder, "events").read_text().splitlines()), ["CHANGED /config b'1'", "CHILD /lock []"])
 
     def test_trials_are_limited_selected_and_omitted(self) -> None:
         skipped = ",".join(f"request-lost:exists /items/{letter}" for letter in "bcdefghijklmnopqr")
