@@ -3,6 +3,7 @@
 
 #include <poll.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "control/request_trace.h"
 #include "launcher/cluster/cluster_status.h"
@@ -65,7 +66,7 @@ struct usage_list watches_to_fire(const struct sampler *s, const char *pattern)
     usage_each(watch, &s->watches) {
         bytes_clear(&own);
         path_words_put(&own, watch->text);
-        if (pattern && !slice_equal(bytes_slice(&own), slice_str(pattern))) continue;
+        if (pattern && strcmp(bytes_text(&own), pattern) != 0) continue;
         if (!(watch->flags & USAGE_ON_PERSISTENT) || path_is_within(watch->text, SLICE_OF("/zookeeper"))) continue;
 
         /* A new version of the data would break the next conditional write of the service. */
@@ -106,7 +107,7 @@ static json_t *find_unread(const struct sampler *s, const struct usage_list *fir
         if (!is_read) json_object_set_new_nocheck(unread, bytes_text(&pattern), json_true());
 
         /* The routine needs only one watch for all paths that differ in their digits. */
-        if (is_read && !slice_equal(bytes_slice(&pattern), watch->text))
+        if (is_read && strcmp(bytes_text(&pattern), (const char *)watch->text.p) != 0)
             json_object_set_new_nocheck(renewed, bytes_text(&pattern), json_true());
         bytes_free(&pattern);
     }
