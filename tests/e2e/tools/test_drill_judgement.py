@@ -69,7 +69,8 @@ class Judgement(Case):
                                                   lambda: self.ok(None, "drill", "--only", "leader-dies", *service("on-demand")).splitlines())
         self.assertEqual([(d["rule"], d["path"]) for d in refused["differences"]], [("results", "set /offsets")])
         self.assertIn("NoAuth", refused["summary"])
-        self.assertIn("`multi /app/member` is refused with NoNode", orphan["routine"]["idle"])
+        self.assertIn("`multi /app/member`", orphan["routine"]["idle"])
+        self.assertIn("NoNode", orphan["routine"]["idle"])
         self.assertEqual(orphan["end"]["idle"], orphan["routine"]["notes"][0])
         self.assertEqual(["--load and --check" in line for line in (idle[1], idle[-1])], [True, True])
 

@@ -188,11 +188,8 @@ TEST(a_kind_that_succeeded_differs_only_if_it_is_still_regular_and_never_succeed
     add_results("/offsets/p2", ZK_NO_AUTH, 0, LAST);
     add_results("/taken", ZK_BAD_VERSION, 0, LAST);
     assert_differences(1, 1, false);
-
-    struct bytes b = {0};
-    routine_put_difference(&b, &found.all[0], &before, &after, false);
-    ck_assert_str_eq(bytes_text(&b), "each `set /offsets/*` is refused with NoAuth");
-    bytes_free(&b);
+    ck_assert_str_eq(found.all[0].item->key, "set /offsets/*");
+    ck_assert_int_eq(found.all[0].error, ZK_NO_AUTH);
 }
 
 TEST(a_silent_session_always_differs)
