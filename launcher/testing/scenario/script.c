@@ -93,15 +93,34 @@ static bool has_command(const char *text)
     return *text != '\0';
 }
 
-/* Turns each CR into LF if the text has only CR between its lines. In another text, a CR may be data. */
+/* Turns each CR into LF if the text has only CR between its lines. In another text, such as one command that ends with
+ * LF, a CR may be data. */
 static void convert_cr_lines(struct bytes *text)
 {
     size_t end = text->len;
     while (end > 0 && (text->data[end - 1] == '\n' || text->data[end - 1] == '\r')) end--;
-    if (memchr(text->data, '\n', end)) return;
+    bool is_one_command = end < text->len && text->data[end] == '\n' && text->data[text->head] != '#';
+    if (is_one_command || memchr(text->data, '\n', end)) return;
 
     for (size_t i = 0; i < end; i++)
         if (text->data[i] == '\r') text->data[i] = '\n';
+}
+
+#define MIXED_LINE_ENDS "ends with CR, but other lines end with LF; save the scenario with LF as its line ends"
+
+/* Returns true if a command of pseudo-cluster follows a CR in the line. */
+static bool has_command_after_cr(struct slice line)
+{
+    char *text = xasprintf("%.*s", SLICE_ARG(line)), *rest = text;
+    bool has = false;
+    for (strsep(&rest, "\r"); rest && !has;) {
+        char *word = strsep(&rest, "\r");
+        word += strspn(word, BLANKS);
+        word[strcspn(word, BLANKS)] = '\0';
+        has = command_find(word) || strcmp(word, "pseudo-cluster") == 0;
+    }
+    free(text);
+    return has;
 }
 
 /* Returns why a shell would skip a part of the line, or NULL. */
@@ -112,9 +131,7 @@ static const char *line_problem(struct slice line)
 
     while (indent < len && strchr(BLANKS, line.p[indent])) indent++;
     bool is_comment = indent < len && line.p[indent] == '#';
-    if (is_comment && memchr(line.p, '\r', len))
-        return "the comment ends with CR, but other lines end with LF; save the scenario with LF as its line ends";
-    return NULL;
+    return is_comment && has_command_after_cr(line) ? "the comment " MIXED_LINE_ENDS : NULL;
 }
 
 /* Reads the file without a byte order mark and with Unix line ends, because shells accept nothing else. */
@@ -148,7 +165,9 @@ bool script_read(struct script *s, const char *file, char **why)
 
     const char *text = bytes_text(&s->text);
     if (!has_command(text)) {
-        *why = xasprintf("the scenario %s contains no command; add one, such as `kill leader`", file);
+        *why = strchr(text, '\r')
+                   ? xasprintf("%s: a comment " MIXED_LINE_ENDS, file)
+                   : xasprintf("the scenario %s contains no command; add one, such as `kill leader`", file);
         return false;
     }
     bool names_shell = strncmp(text, "#!", 2) == 0;

@@ -126,9 +126,15 @@ class Shell(Case):
             self.assertEqual(status, 1, err)
             self.assertRegex(out, r"\nok 1 - running = 1\nnot ok 2 - running = 2\n")
 
+    def test_cr_as_data(self):
+        for text in "# 10%\r20%\nassert running 1\n", "cat <<END\n# a\rb\nEND\n", 'test "$(printf "a\\rb")" = "a\rb"\n':
+            status, _, err = self.run_script(text, "-n", "1")
+            self.assertEqual(status, 0, err)
+
     def test_bytes_that_would_hide_commands(self):
         for text, said in (("\0assert running 2\n", "scenario.sh:1: .*NUL"), ("true\n# \0\nassert running 2\n", "scenario.sh:2: .*NUL"),
-                           ("#\0 why\ntrue\n", "scenario.sh:1: .*NUL"), ("true\n # why\rassert running 2\n", "scenario.sh:2: .*CR")):
+                           ("#\0 why\ntrue\n", "scenario.sh:1: .*NUL"), ("true\n # why\rassert running 2\n", "scenario.sh:2: .*CR"),
+                           ("#!/bin/sh\n# why\r./check\r", "scenario.sh: .*CR")):
             status, _, err = self.run_script(text, "-n", "1")
             self.assertEqual(status, 2, err)
             self.assertRegex(err, said)
