@@ -8,6 +8,7 @@
 #include "base/text/quote.h"
 #include "base/text/utf8.h"
 #include "base/xalloc.h"
+#include "client/shell/terminal.h"
 #include "launcher/cli/fault_command.h"
 #include "launcher/cluster/cluster_status.h"
 #include "launcher/cluster/setup/clean/clean.h"
@@ -343,7 +344,8 @@ static void print_imported(const struct file_import *job)
     talk_print(&b);
 }
 
-static void warn_of_masked_acls(const struct file_import *job)
+/* It is no warning, because a test can use such an ACL to lock out all clients. */
+static void note_masked_acls(const struct file_import *job)
 {
     struct masked_acls masked = {0};
     masked_acls_note_file(&masked, &job->f, job->im.ephemerals);
@@ -351,7 +353,8 @@ static void warn_of_masked_acls(const struct file_import *job)
 
     struct bytes b = {0};
     masked_acls_put(&b, &masked);
-    talk_warning("import", "%s. No password matches a masked digest; export the znodes with --auth", bytes_text(&b));
+    terminal_line(stderr, "pseudo-cluster import: %s. No password matches a masked digest; export it with --auth",
+                  bytes_text(&b));
     bytes_free(&b);
     masked_acls_free(&masked);
 }
@@ -381,7 +384,7 @@ static int import_file(struct file_import *job)
         talk_fail(exit, why);
     else
         print_imported(job);
-    if (!exit) warn_of_masked_acls(job);
+    if (!exit) note_masked_acls(job);
     json_decref(end);
     import_rules_free(&job->rules);
     cluster_handle_close(&job->ensemble);

@@ -98,6 +98,8 @@ class MaskedAcls(like_case.Case):
         for expected, args in (0, ["/frozen"]), (0, ["--auth", "digest:app:secret"]), (2, []):
             self.assertEqual(self.objects(attached, "export", "all.json", *args)[0]["masked_acls"], expected)
 
-        self.assertRegex(self.pc(self.up(1, "copy"), "import", "all.json")[2], COUNT_PATH_AND_REMEDY)
+        _, _, err = self.pc(self.up(1, "copy"), "import", "all.json")
+        self.assertRegex(err, COUNT_PATH_AND_REMEDY)
+        self.assertNotIn("warning", err)  # a fixture would fail a test that has warnings as errors
         conf = self.write("zoo.cfg", "dataDir=/data\nclientPort=2181\n")
         self.check_opened(self.twin(conf, "--data-from", os.path.join(self.folder, "all.json")))
