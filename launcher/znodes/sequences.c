@@ -193,8 +193,9 @@ struct zk_op sequence_delete_op(const struct sequence *q)
 
 char *sequences_failure(const struct sequences *s, const char *path, int32_t err)
 {
-    const char *remedy =
-        err == ZK_NO_AUTH ? "; the client must be allowed to create and delete a child, so use --auth" : "";
+    const char *remedy = err == ZK_NO_AUTH
+                             ? "; the client must be allowed to create and delete a child, so use --auth or --versions"
+                             : "";
     for (const struct sequence *q = s->list; q && q < s->list + s->n; q++)
         if (strcmp(q->filler, path) == 0)
             return xasprintf("cannot raise the next sequence number below %s to %" PRId32 ": %s%s", q->path, q->next,

@@ -85,6 +85,12 @@ class Sequences(Case):
         self.ok(folder, *merge, "--auth", "digest:joe:secret")
         self.assertEqual(self.next_number(zk, "/owned"), 8)
 
+        zk.create("/nobody", acl=[make_acl("world", "anyone", create=True, read=True, write=True, admin=True)])
+        merge = ["import", "--merge", self.file(queue("/nobody", 9, [7]))]
+        self.assertIn("--versions", self.refused(folder, *merge, code=1))
+        self.ok(folder, *merge, "--versions")
+        self.assertGreaterEqual(self.next_number(self.zk(folder), "/nobody"), 8)
+
     def test_too_many_missing_numbers(self):
         folder = self.up(1)
         path = self.file([{"path": "/first"}] + queue("/q", 2000000, [1000001]))
