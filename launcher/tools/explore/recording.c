@@ -291,7 +291,8 @@ static bool read_end(struct recording *r, json_t *line)
     json_array_append(r->kept, line);
     r->summary.no_kills = *no_kills ? no_kills : NULL;
     r->summary.has_one_order = one_order;
-    r->summary.is_one_fault = json_is_true(json_object_get(line, "only"));
+    const json_t *only = json_object_get(line, "only");
+    r->summary.is_one_fault = only ? json_is_true(only) : r->plan.n == 1;
     return gaps_read(&r->summary.gaps, gaps);
 }
 

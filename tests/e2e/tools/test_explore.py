@@ -188,6 +188,13 @@ class Handled(Case):
         program, recording = CONNECT + 'client.create("/a")\nclient.stop()\n', os.path.join(self.folder, "runs.jsonl")
         self.assertEqual(self.results(program, "--only", "create /a:reply lost", "--record", recording)[0], 0)
         self.assertEqual(self.pc(None, "explore", "--replay", recording)[0], 0)
+        with open(recording, "r+") as f:
+            text = f.read()
+            self.assertIn(',"only":true', text)
+            f.seek(0)
+            f.write(text.replace(',"only":true', ""))  # the field is optional
+            f.truncate()
+        self.assertEqual(self.pc(None, "explore", "--replay", recording)[0], 0)
         for shard in "1/2", "2/2":
             self.assertEqual(self.results(program, "--faults", "reply-lost", "--shard", shard)[0], 0)
 
