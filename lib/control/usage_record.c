@@ -1,6 +1,8 @@
 /* Encodes and decodes the records of what clients cost. */
 #include "control/usage_record.h"
 
+#include <stddef.h>
+
 #include "wire/proto.h"
 
 enum { ALIGNMENT = 8 };
@@ -21,13 +23,28 @@ void usage_record_put(struct bytes *b, struct usage_record r, struct slice text)
 
 bool usage_record_next(struct slice *rest, struct usage_record *r, struct slice *text)
 {
-    if (rest->len < (int32_t)sizeof *r) return false;
-    memcpy(r, rest->p, sizeof *r);
+    return usage_record_next_in(COUNTS_FORMAT, rest, r, text);
+}
+
+int counts_format_of(struct slice start)
+{
+    struct usage_record first;
+    struct slice text;
+    bool has_format = usage_record_next_in(0, &start, &first, &text) && first.kind == USAGE_MARKS;
+    return has_format ? first.type : COUNTS_FORMAT;
+}
+
+bool usage_record_next_in(int format, struct slice *rest, struct usage_record *r, struct slice *text)
+{
+    const size_t header = format == 0 ? offsetof(struct usage_record, successes) : sizeof *r;
+    if (rest->len < (int32_t)header) return false;
+    *r = (struct usage_record){0};
+    memcpy(r, rest->p, header);
     if (r->kind == USAGE_END || r->len > (uint32_t)rest->len) return false;
 
-    size_t size = usage_record_size(r->len);
+    size_t size = usage_record_size(r->len) - sizeof *r + header;
     if (size > (size_t)rest->len) return false;
-    *text = slice_of(rest->p + sizeof *r, r->len);
+    *text = slice_of(rest->p + header, r->len);
     *rest = slice_of(rest->p + size, (size_t)rest->len - size);
     return true;
 }

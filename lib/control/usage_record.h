@@ -24,6 +24,9 @@
  * USAGE_PROCESS names a process that had received SIGKILL before a fault. */
 #define USAGE_AWAITED "awaited"
 
+/* In format 0, a record ends before `successes`. */
+enum { COUNTS_FORMAT = 1 };
+
 enum usage_kind {
     USAGE_END, /* the rest of the file is unused */
 
@@ -40,7 +43,7 @@ enum usage_kind {
 
     /* In USAGE_COUNTS. Marks divide the file into segments, and a request is counted only in the last segment. So a
      * mark needs no copy of the counts. */
-    USAGE_MARKS,   /* the first record. number: of the marks so far; commands increment it atomically */
+    USAGE_MARKS,   /* the first record. type: COUNTS_FORMAT. number: of the marks; commands increment it atomically */
     USAGE_SEGMENT, /* number: of the marks that precede the following requests */
 
     /* In USAGE_COUNTS, for a reply that contains a new session. */
@@ -100,6 +103,10 @@ void usage_record_put(struct bytes *b, struct usage_record r, struct slice text)
 /* Removes the first record from *rest. *text points into the same memory. Returns false at USAGE_END, and if *rest
  * contains no complete record. */
 bool usage_record_next(struct slice *rest, struct usage_record *r, struct slice *text);
+/* Does the same for a file of this format, which a stopped cluster may have. */
+bool usage_record_next_in(int format, struct slice *rest, struct usage_record *r, struct slice *text);
+/* Returns the format of the file that begins with these bytes. */
+int counts_format_of(struct slice start);
 
 /* The text of USAGE_REQUESTS is the path of the request. For a multi, it contains each operation: one byte for its
  * type, its path, and a zero byte. */

@@ -307,6 +307,8 @@ void sessions_read(struct sessions *s, const struct cluster *cluster, const stru
             read_report(s, l, status->dir);
         } else if (replies[i].host) {
             read_replies(s, l, &replies[i]);
+        } else if (server_has_role(server) && is_omitted(cluster, server)) {
+            l->state = LISTING_FAILED;
         }
         for (enum session_word w = WORD_CONS; w < WORDS; w++) free(replies[i].text[w]);
         free(replies[i].host);
@@ -333,12 +335,18 @@ void sessions_free(struct sessions *s)
 char *sessions_problem(const struct sessions *s)
 {
     struct bytes b = {0};
-    for (const struct server_listing *l = s->listings; l < s->listings + s->n_listings; l++)
-        if (l->state == LISTING_FAILED) bytes_printf(&b, "%szoo%" PRId64, b.len ? ", " : "", l->server->id);
+    bool has_silent = false;
+    for (const struct server_listing *l = s->listings; l < s->listings + s->n_listings; l++) {
+        if (l->state != LISTING_FAILED) continue;
+        bytes_printf(&b, "%szoo%" PRId64, b.len ? ", " : "", l->server->id);
+        has_silent |= l->server->state == SERVER_SILENT;
+    }
     if (b.len == 0) return NULL;
-    bytes_printf(&b,
-                 " did not list client connections. If you have injected a client fault, run `heal`. Otherwise, set "
-                 "4lw.commands.whitelist=* in the configuration and restart the servers");
+
+    bytes_printf(&b, " did not list client connections. %s",
+                 has_silent ? "A server does not answer; `status` shows it"
+                            : "If you have injected a client fault, run `heal`. Otherwise, set "
+                              "4lw.commands.whitelist=* in the configuration and restart the servers");
     return bytes_text(&b);
 }
 

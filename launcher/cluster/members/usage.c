@@ -167,12 +167,14 @@ static int read_clients(const char *dir, const char *name, struct usage_list *co
 
     struct map listed = {0};
     struct bytes unread = {0};
+    int format = -1;
     ssize_t n;
     while ((n = read(fd, bytes_room(&unread, STEP), STEP)) > 0) {
         bytes_grew(&unread, (size_t)n);
         struct usage_record r;
         struct slice rest = bytes_slice(&unread), text;
-        while (usage_record_next(&rest, &r, &text)) {
+        if (format < 0) format = counts_format_of(rest);
+        while (usage_record_next_in(format, &rest, &r, &text)) {
             bool is_repeated = r.kind == USAGE_REQUESTS && map_put(&listed, (uint64_t)r.session, &listed);
             if (r.kind >= USAGE_KINDS || !lists[r.kind] || is_repeated) continue;
 

@@ -7,6 +7,7 @@ import pathlib
 import re
 import shlex
 import signal
+import struct
 import subprocess
 import sys
 
@@ -88,6 +89,23 @@ class Names(Case):
 
 @needs.SOCK_DIAG.required
 class Connections(Case):
+    def test_a_timeline_reads_counts_of_format_0(self) -> None:
+        self.ok(self.at, "spawn", "a", "--", *sample("a"))
+        for command in "drop-clients all", "wait services", "down":
+            self.do(command)
+        expected = self.pc(self.at, "timeline")[1]
+        self.assertIn("service a lost its connection", expected)
+
+        counts = pathlib.Path(self.at, "run/usage/1.counts")
+        rest, converted = counts.read_bytes(), bytearray()
+        while rest and rest[0]:
+            size = 32 + (struct.unpack_from("I", rest, 4)[0] + 7) // 8 * 8
+            converted += rest[:24] + rest[32:size]
+            rest = rest[size:]
+        struct.pack_into("h", converted, 2, 0)
+        counts.write_bytes(converted)
+        self.assertEqual(self.pc(self.at, "timeline")[1], expected)
+
     STORY = "(?s)" + recorded.connection_changes("lost", "reconnected", "lost", "new session")
 
     def test_watch_shows_each_loss_and_return(self) -> None:
@@ -212,6 +230,14 @@ class Frozen(Case):
     def test_timeline_shows_the_service_of_a_frozen_keeper(self) -> None:
         self.freeze(self.done(self.at, "spawn", "a", "--", *sample("a"))["service"]["keeper"])
         self.assertIn(recorded.block_of("a"), self.do("timeline --brief"))
+
+    @harness.slow
+    def test_sessions_fails_beside_a_frozen_server(self) -> None:
+        at = self.up(3, "three")
+        self.freeze(self.done(at, "status")["servers"][0]["pid"])
+        code, _, err = self.pc(at, "sessions")
+        self.assertEqual(code, 1, err)
+        self.assertIn("zoo1 did not list client connections. A server does not answer", err)
 
     @harness.slow
     def test_timeline_asks_a_frozen_server_only_for_its_status(self) -> None:
