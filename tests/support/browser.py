@@ -1,6 +1,7 @@
 """A browser that tests control with the scenes of tests/drivers/page/page.cjs."""
 import json
 import os
+import re
 import shutil
 import subprocess
 import tempfile
@@ -45,6 +46,16 @@ class Browser(ui_case.Case):
         cls.complaints.close()
         cls.home.cleanup()
         super().tearDownClass()
+
+    def check_recorded(self, name, lines):
+        """Compares sentences of the page with tests/transcripts/page/NAME.txt, which UPDATE=1 rewrites. Durations are masked."""
+        path = os.path.join(HERE, os.pardir, "transcripts", "page", name + ".txt")
+        text = "".join(re.sub(r"[\d.]+ m?s\b", "TIME", line) + "\n" for line in lines)
+        if os.environ.get("UPDATE"):
+            with open(path, "w", encoding="utf-8") as file:
+                file.write(text)
+        with open(path, encoding="utf-8") as file:
+            self.assertEqual(text, file.read())
 
     def see(self, scene, *args):
         """Runs a scene of page.cjs and returns its result."""

@@ -58,7 +58,8 @@ module.exports = {
     return { outcomes };
   },
 
-  /** Moves the replay of the last election to its end in steps. Returns the servers that have had the badge of a vote, and the card. */
+  /** Moves the replay of the last election to its end in steps. Returns the servers that have had the badge of a vote, and the card's result and
+   * step "Vote". */
   async ballots(page) {
     await page.locator("#incidents .replay").first().click();
     const ids = await page.locator("#replay-at").evaluate((slider) => Array.from({ length: 40 }, (_, i) => {
@@ -66,7 +67,7 @@ module.exports = {
       slider.dispatchEvent(new Event("input"));
       return [...document.querySelectorAll(".server:has(.ballot.shown)")].map((server) => Number(server.getAttribute("data-server")));
     }).flat());
-    return { voters: [...new Set(ids)].sort(), card: await page.locator("#election").innerText() };
+    return { voters: [...new Set(ids)].sort(), card: await page.locator("#election :is(.reason, li:nth-child(2) p)").allInnerTexts() };
   },
 
   /** Starts traffic, and kills the leader. Returns the entries of the strip, and the newest number in the list of incidents. */

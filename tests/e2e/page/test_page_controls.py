@@ -29,8 +29,7 @@ class Controls(browser.Browser):
         for name in "a", "b":
             self.ok(folder, "spawn", name, "--lazy", "--", "sleep", "600")
         seen = self.see("healService", *self.launcher(folder))
-        self.assertEqual(seen["before"], ["Service a is paused", "Service b is paused"])
-        self.assertEqual(seen["commands"], "heal; resume service:a,service:b")
+        self.check_recorded("paused-services", [*seen["before"], seen["commands"]])
         self.assertEqual([service["state"] for service in self.status(folder)["services"]], ["running", "running"])
 
         self.ok(folder, "pause", "service:a")
@@ -50,17 +49,16 @@ class Controls(browser.Browser):
         seen = self.see("ballots")
         self.assertNotIn(6, seen["voters"])
         self.assertGreaterEqual(len(seen["voters"]), 3)
-        self.assertIn("zoo6 cannot win, because an observer has no vote", seen["card"])
+        self.check_recorded("observer", seen["card"][1:])
 
     def test_the_card_names_the_choice_of_stepdown(self) -> None:
         folder = self.page(3)
         self.ok(folder, "stepdown", "--to", "1")
-        card = self.see("ballots")["card"]
-        self.assertIn("zoo1 won because stepdown --to chose it", card)
-        self.assertNotIn("higher", card)
-
+        chosen = self.see("ballots")["card"]
         self.ok(folder, "stepdown")
-        self.assertRegex(self.see("ballots")["card"], "(?s)won because it has the highest.*a higher epoch")
+        result, rule = self.see("ballots")["card"]
+        self.assertNotIn("stepdown", result)
+        self.check_recorded("stepdown", [*chosen, rule])
 
     def test_an_incident_has_the_number_of_timeline(self) -> None:
         folder = self.page(3)
@@ -88,10 +86,7 @@ class Controls(browser.Browser):
     def test_the_bar_names_the_terminal_for_its_commands(self) -> None:
         self.page(3)
         steps = [("Kill the leader", "status"), ("Write a znode", "timeline --last 1"), ("Kill the leader", "statuss")]
-        first, second, unknown = self.see("typed", json.dumps(steps))["outcomes"]
-        self.assertIn("status needs the terminal", first)
-        self.assertIn("timeline needs the terminal", second)
-        self.assertIn("no such command", unknown)
+        self.check_recorded("typed-commands", self.see("typed", json.dumps(steps))["outcomes"])
 
     def test_the_advice_of_a_write_without_a_quorum_selects_the_cluster(self) -> None:
         folder = self.page(3)

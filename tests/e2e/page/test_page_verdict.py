@@ -34,7 +34,7 @@ class Verdict(browser.Browser):
         self.spawn(folder, "b", "careless", "/worker")
         both, = self.cards(folder, ["expire --all", "^a " + RESTORED, "^b opened a new session, but /worker is missing$"], picture="two-services")
         self.assertEqual((len(both["lines"]), both["hidden"]), (2, []))
-        self.assertIn("create the znodes", both["remedy"])
+        self.check_recorded("missing-znode", [*both["lines"], both["remedy"]])
 
         healthy, = self.cards(folder, ["click a", "^a " + RESTORED], picture="one-service")
         self.assertEqual((len(healthy["lines"]), healthy["remedy"]), (1, ""))
@@ -51,8 +51,8 @@ class Verdict(browser.Browser):
         for address in [self.address, "file://" + path]:
             self.address = address
             seen = self.see("allEvents")
-            self.assertRegex("\n".join(seen["lines"]), "(?s)service b lost its connection.*service b opened a new session")
-            self.assertRegex("\n".join(seen["sentences"]), "(?m)^service " + session_only)
+            connections = [line.partition(" ms")[2] for line in seen["lines"] if "service b" in line and "zoo1" in line]
+            self.check_recorded("without-znodes", [*connections, *(text for text in seen["sentences"] if "service b" in text)])
             self.assertEqual(seen["remedies"], 0)
 
     def test_a_service_that_does_not_reconnect_gets_advice_unless_it_cannot(self) -> None:
@@ -61,7 +61,7 @@ class Verdict(browser.Browser):
         late, = self.cards(folder, ["expire service:b", r"^b has not reconnected for \d+ s, and its session has expired$", "What to change"],
                            picture="one-service-away")
         self.assertRegex(late["lines"][0], r"for ([5-9]|\d\d) s")
-        self.assertIn("create a new client", late["remedy"])
+        self.check_recorded("no-new-session", [*late["lines"], late["remedy"]])
 
         self.spawn(folder, "a", "careful")
         _, expired, resumed, killed = self.cards(folder, ["pause service:a"], ["expire service:a", "^a lost session 0x.*is paused$"],
