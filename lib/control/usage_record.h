@@ -73,7 +73,9 @@ enum usage_flag {
     USAGE_SILENT = 32,   /* the client has sent no ping and no request on this connection */
     USAGE_CAPPED = 64,   /* the client has requested a longer session timeout than it has got */
 
-    USAGE_ON_PERSISTENT = 1, /* USAGE_WATCH: its znode exists, has no TTL and no owner, and is no empty container */
+    /* USAGE_WATCH: its znode exists, has no TTL and no owner, and is no empty container. It must differ from
+     * USAGE_SHORTENED, because the conditions treat watches like requests. */
+    USAGE_ON_PERSISTENT = 2,
 
     USAGE_LOCAL = 32, /* USAGE_SESSION: it exists only on this server */
 

@@ -36,7 +36,10 @@ static int compare_items(const void *a, const void *b)
     if (x->session != y->session) return x->session < y->session ? -1 : 1;
     if (x->server != y->server) return x->server < y->server ? -1 : 1;
     if (x->type != y->type) return x->type - y->type;
-    if (x->flags != y->flags) return x->flags - y->flags;
+
+    /* The state of its znode does not change the place of a watch. */
+    int flags = (x->flags & ~USAGE_ON_PERSISTENT) - (y->flags & ~USAGE_ON_PERSISTENT);
+    if (flags) return flags;
     int order = memcmp(x->text.p, y->text.p, (size_t)(x->text.len < y->text.len ? x->text.len : y->text.len));
     return order ? order : x->text.len - y->text.len;
 }

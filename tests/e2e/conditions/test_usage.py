@@ -93,6 +93,7 @@ class Watches(Case):
         self.assertEqual(row["watches"], 5)
         self.assertEqual([self.count("watches", *f) for f in ([], ["/"], ["/a"], ["/a", "type:child,recursive"], ["/x"])], [5, 5, 3, 2, 0])
         self.assertEqual(self.actual("watches", "/a", "=", "0"), "3 (child /a, data /a, recursive /a/b)")
+        self.ok(self.at, "assert", "watches", "/a/other", "=", "0")
 
         zk.set("/a", b"fires")
         self.assertEqual(self.count("watches", "type:data"), 1)
