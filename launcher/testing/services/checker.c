@@ -25,8 +25,6 @@
 enum {
     LOOK_EVERY_MS = 5,       /* for the exit of a check */
     KILLED_WITHIN_MS = 1000, /* a process that outlasts SIGKILL for this time belongs to another user */
-    CHUNK_BYTES = 64 << 10,
-    CHUNKS_IN_PIPE_MOST = 16, /* Linux lets a process enlarge a pipe to 1 MB */
     KEEPER_FD = 3
 };
 
@@ -44,15 +42,6 @@ struct checking {
 static volatile sig_atomic_t is_signalled;
 
 /* --- one check --- */
-
-/* Returns false if the pipe is empty. */
-static bool copy_output(struct checking *c)
-{
-    uint8_t chunk[CHUNK_BYTES];
-    ssize_t n = read(c->output[0], chunk, sizeof chunk);
-    if (n > 0) service_log_add(&c->log, slice_of(chunk, (size_t)n));
-    return n > 0;
-}
 
 /* Ends all processes of the running check. Returns the end of their output, which the caller frees. */
 static char *end_check(struct checking *c)
@@ -73,7 +62,7 @@ static char *end_check(struct checking *c)
         poll(NULL, 0, 1);
     }
 
-    for (int i = 0; i < CHUNKS_IN_PIPE_MOST && copy_output(c); i++) continue;
+    service_log_copy(&c->log, c->output[0], CHUNKS_IN_PIPE_MOST);
     return service_log_take_end(&c->log);
 }
 
@@ -151,7 +140,7 @@ __attribute__((noreturn)) static void serve(const char *command, int keeper)
     for (bool is_connected = true; is_connected && !is_signalled;) {
         struct pollfd all[] = {{c.keeper.fd, POLLIN, 0}, {c.output[0], POLLIN, 0}};
         poll(all, sizeof all / sizeof *all, c.shell ? LOOK_EVERY_MS : -1);
-        copy_output(&c);
+        service_log_copy(&c.log, c.output[0], 1);
 
         for (json_t *order; (order = control_next(&c.keeper, 0, &is_connected)); json_decref(order)) {
             free(end_check(&c));

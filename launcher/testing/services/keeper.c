@@ -33,8 +33,6 @@ enum {
     END_WITHIN_MS = 2000,    /* between SIGTERM and SIGKILL at the end of a test */
     KILLED_WITHIN_MS = 2000, /* a process that outlasts SIGKILL for this time belongs to another user, or is a zombie */
     LOOK_EVERY_MS = 20,      /* for processes that are no children of the keeper */
-    CHUNK_BYTES = 64 << 10,  /* of output */
-    CHUNKS_IN_PIPE_MOST = 16,        /* Linux lets a process enlarge a pipe to 1 MB */
     REQUEST_MOST = LINE_MOST - 1024, /* bytes; control_request() adds some fields */
     RESULT_FD = 3                    /* the pipe to `spawn` */
 };
@@ -89,15 +87,6 @@ static void report(struct keeper *k, json_t *line)
         json_decref(line);
 }
 
-/* Returns false if the pipe is empty. */
-static bool copy_output(struct keeper *k)
-{
-    uint8_t chunk[CHUNK_BYTES];
-    ssize_t n = read(k->output[0], chunk, sizeof chunk);
-    if (n > 0) service_log_add(&k->log, slice_of(chunk, (size_t)n));
-    return n > 0;
-}
-
 /* Returns the pause before --restart starts the service after this exit, or 0 if it does not. */
 static int64_t plan_restart(struct keeper *k, const json_t *exit)
 {
@@ -123,7 +112,7 @@ static void report_exit(struct keeper *k)
 {
     const struct service_run *run = &k->run;
     int64_t at_us = clock_us();
-    for (int i = 0; i < CHUNKS_IN_PIPE_MOST && copy_output(k); i++) continue;
+    service_log_copy(&k->log, k->output[0], CHUNKS_IN_PIPE_MOST);
 
     bool is_ordered = run->state == RUN_STOPPING;
     char *output = service_log_take_end(&k->log);
@@ -374,7 +363,7 @@ static void serve(struct keeper *k)
 
         char wakes[64];
         while (read(wake_pipe[0], wakes, sizeof wakes) > 0) continue;
-        copy_output(k);
+        service_log_copy(&k->log, k->output[0], 1);
         reap(k);
         take_orders(k);
         report_check(k);

@@ -59,6 +59,13 @@ void service_log_add(struct service_log *log, struct slice output)
     if (n > 0) log->size += n;
 }
 
+void service_log_copy(struct service_log *log, int fd, int chunks_most)
+{
+    uint8_t chunk[CHUNK_BYTES];
+    for (ssize_t n; chunks_most-- > 0 && (n = read(fd, chunk, sizeof chunk)) > 0;)
+        service_log_add(log, slice_of(chunk, (size_t)n));
+}
+
 /* --- the end --- */
 
 char *service_log_take_end(struct service_log *log)

@@ -20,6 +20,10 @@ void service_log_clear(struct service_log *log);
 /* Appends output, and keeps at least the last 10 MB. It drops the output if the disk is full, so that the service
  * continues. */
 void service_log_add(struct service_log *log, struct slice output);
+/* Appends the output that waits in a non-blocking pipe, in chunks of 64 KB. Linux lets a process enlarge a pipe to
+ * 1 MB, so CHUNKS_IN_PIPE_MOST empties it. */
+enum { CHUNKS_IN_PIPE_MOST = 16 };
+void service_log_copy(struct service_log *log, int fd, int chunks_most);
 
 /* Return the excerpt of the output (service_excerpt.h), which the caller frees. The first function covers only output
  * that is newer than its previous call. */
