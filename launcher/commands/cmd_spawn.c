@@ -60,7 +60,7 @@ static int spawn_service(const struct command *self, struct globals *g)
         wait.has_default_limit = !given.timeout_ms;
         wait.until_us = clock_us() + ((given.timeout_ms ? given.timeout_ms : READY_WITHIN_MS) * US_PER_MS);
         command_interruptible(self, g, ensemble.cluster.call);
-        service_await_ready(&ensemble, &wait, end);
+        services_await_ready(&ensemble, &wait, 1, end);
         interrupt_release();
     }
 

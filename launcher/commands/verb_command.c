@@ -47,7 +47,7 @@ static void await_services(void *ready_wait, struct cluster_handle *ensemble, co
     json_object_del(end, FIELD_KEY(result_line, note));
     for (size_t i = 0; i < json_array_size(ids); i++) {
         wait->id = json_integer_value(json_array_get(ids, i));
-        service_await_ready(ensemble, wait, end);
+        services_await_ready(ensemble, wait, 1, end);
     }
     json_object_del(end, FIELD_KEY(ready_result, service));
 }

@@ -128,14 +128,9 @@ const char *service_change_name(enum service_change change)
     return change_names[change];
 }
 
-enum service_change service_change_named(const char *name)
-{
-    return (enum service_change)index_of(change_names, SERVICE_CHANGES, name);
-}
-
 enum service_change service_change_of(const json_t *event)
 {
-    return service_change_named(FIELD(event, TRACE_SERVICE, change));
+    return (enum service_change)index_of(change_names, SERVICE_CHANGES, FIELD(event, TRACE_SERVICE, change));
 }
 
 bool service_event_is_crash(const json_t *event)

@@ -86,8 +86,6 @@ enum service_change {
     SERVICE_CHANGES
 };
 const char *service_change_name(enum service_change change);
-/* Returns SERVICE_CHANGES for an unknown name. */
-enum service_change service_change_named(const char *name);
 /* Returns the change of an event, or SERVICE_CHANGES if the event has another kind. */
 enum service_change service_change_of(const json_t *event);
 

@@ -1,6 +1,6 @@
 /* Repeats the command of --check until it succeeds, for a command that waits for a service.
  *
- * A check runs only while such a command polls it: in service_await_ready() and in services_wait().
+ * A check runs only while such a command polls it: in services_await_ready() and in services_wait().
  *
  * Each process of a check descends from the process `checker` of struct status_service, and none descends from its
  * `keeper`. So the word {CLIENT_BY_PROCESS, the pid of the checker} selects the sessions of the checks

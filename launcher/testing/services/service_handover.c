@@ -72,13 +72,6 @@ void service_handover_read(struct service_results *results, int owner_fd)
     bytes_free(&stored);
 }
 
-static bool is_crash(const struct event_line *event)
-{
-    bool has_failed = FIELD(event, TRACE_SERVICE, exit) != 0 || *FIELD(event, TRACE_SERVICE, signal);
-    return service_change_of(event->line) == CHANGE_EXITED && has_failed && !FIELD(event, TRACE_SERVICE, ordered) &&
-           !FIELD(event, TRACE_SERVICE, restarts);
-}
-
 void service_handover_read_log(struct service_results *results, const struct events_log *log)
 {
     json_t *seen = json_object();
@@ -87,7 +80,8 @@ void service_handover_read_log(struct service_results *results, const struct eve
         const char *name = event->kind == TRACE_SERVICE ? FIELD(event, TRACE_SERVICE, service) : NULL;
         if (!name || json_object_get(seen, name)) continue;
         json_object_set_new(seen, name, json_true());
-        if (!is_crash(event)) continue;
+        bool is_crash = service_change_of(event->line) == CHANGE_EXITED && service_event_is_crash(event->line);
+        if (!is_crash || FIELD(event, TRACE_SERVICE, restarts)) continue;
 
         struct bytes text = {0};
         service_put_event(&text, event->line);

@@ -4,7 +4,7 @@
  *
  *   ready_list_sessions()    once, before the starts
  *   service_launch()         for each service
- *   service_await_ready()    for each service; it runs the check
+ *   services_await_ready()   for each service; it runs the check
  *   services_wait()          the verdict; it runs the check again */
 #ifndef LAUNCHER_SERVICE_LAUNCH_H
 #define LAUNCHER_SERVICE_LAUNCH_H

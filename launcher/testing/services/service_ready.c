@@ -472,8 +472,3 @@ void services_await_ready(struct cluster_handle *ensemble, const struct ready_wa
     for (size_t i = 0; i < n; i++) readiness_free(&all[i]);
     free(all);
 }
-
-void service_await_ready(struct cluster_handle *ensemble, const struct ready_wait *wait, json_t *end)
-{
-    services_await_ready(ensemble, wait, 1, end);
-}

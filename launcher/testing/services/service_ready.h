@@ -34,9 +34,7 @@ struct ready_wait {
 
 /* Waits for the session or the condition, and then for the check. Prints a warning if the service has exited without a
  * session. Adds a line to the note of `end`, or the failure to its error. Sets its field `service` to the last state.
- */
-void service_await_ready(struct cluster_handle *ensemble, const struct ready_wait *wait, json_t *end);
-/* Does the same for several services at once. The first failure ends all waits, and is the only result. */
+ * Several services are awaited at once. The first failure ends all waits, and is the only result. */
 void services_await_ready(struct cluster_handle *ensemble, const struct ready_wait *waits, size_t n, json_t *end);
 
 /* The field that this adds to a last line. */
