@@ -9,7 +9,7 @@
 #include "control/request_trace.h"
 #include "launcher/cli/command.h"
 #include "launcher/cli/table.h"
-#include "launcher/cluster/members/service_sessions.h"
+#include "launcher/cluster/members/client_processes.h"
 #include "launcher/cluster/members/sessions.h"
 #include "launcher/cluster/view.h"
 #include "launcher/protocol/fields.h"
@@ -160,44 +160,39 @@ static char *text_cell(const char *text)
 }
 
 /* The column SERVICE is the last one, so that it moves no other. It exists only if a session has a service. */
-static size_t count_columns(size_t most)
+static struct text_table begin_table(const char *headings)
 {
-    return service_names.count > 0 ? most : most - 1;
+    char *all = xasprintf("%s%s", headings, service_names.count > 0 ? " SERVICE" : "");
+    const struct text_table table = text_table_begin(all);
+    free(all);
+    return table;
 }
 
-static char *service_cell(int64_t session)
+static void add_service_cell(struct text_table *t, int64_t session)
 {
-    return xstrdup(service_of(session) ? service_of(session) : "-");
+    if (service_names.count > 0) text_table_add(t, xstrdup(service_of(session) ? service_of(session) : "-"));
 }
 
 static void put_table(struct bytes *b, const struct sessions *s, const struct request_counts *counts)
 {
-    enum { COLUMNS = 10 };
-    static const char *const headings[COLUMNS] = {"SESSION", "SERVER",     "FROM",    "PID",      "PROCESS",
-                                                  "TIMEOUT", "EPHEMERALS", "WATCHES", "REQUESTS", "SERVICE"};
-    const size_t columns = count_columns(COLUMNS);
-    char **cells = xcalloc((s->n + 1) * COLUMNS, sizeof *cells), **cell = cells;
-    for (size_t i = 0; i < columns; i++) *cell++ = xstrdup(headings[i]);
-
+    struct text_table t = begin_table("SESSION SERVER FROM PID PROCESS TIMEOUT EPHEMERALS WATCHES REQUESTS");
     connections_each(c, s) {
         const struct figures f = figures_of(c, s, counts);
         struct bytes timeout = {0};
         put_duration(&timeout, c->timeout_ms * US_PER_MS);
-        *cell++ = xasprintf("0x%" PRIx64, (uint64_t)c->session);
-        *cell++ = xasprintf("zoo%" PRId64, c->at->server->id);
-        *cell++ = text_cell(c->from);
-        *cell++ = number_cell(c->pid ? c->pid : UNKNOWN);
-        *cell++ = text_cell(*c->process ? c->process : "-");
-        *cell++ = bytes_text(&timeout);
-        *cell++ = number_cell(f.n_ephemerals);
-        *cell++ = number_cell(f.n_watches);
-        *cell++ = number_cell(f.n_requests);
-        if (columns == COLUMNS) *cell++ = service_cell(c->session);
+        text_table_add(&t, xasprintf("0x%" PRIx64, (uint64_t)c->session));
+        text_table_add(&t, xasprintf("zoo%" PRId64, c->at->server->id));
+        text_table_add(&t, text_cell(c->from));
+        text_table_add(&t, number_cell(c->pid ? c->pid : UNKNOWN));
+        text_table_add(&t, text_cell(*c->process ? c->process : "-"));
+        text_table_add(&t, bytes_text(&timeout));
+        text_table_add(&t, number_cell(f.n_ephemerals));
+        text_table_add(&t, number_cell(f.n_watches));
+        text_table_add(&t, number_cell(f.n_requests));
+        add_service_cell(&t, c->session);
     }
 
-    table_put_for_output(b, (const char *const *)cells, columns, s->n + 1);
-    while (cell > cells) free(*--cell);
-    free(cells);
+    text_table_end(&t, b);
 }
 
 /* --- sessions without a connection --- */
@@ -233,12 +228,7 @@ struct disconnected_object {
 
 static void print_disconnected(const struct globals *g, const struct sessions *s, const struct request_counts *counts)
 {
-    enum { COLUMNS = 5 };
-    static const char *const headings[COLUMNS] = {"SESSION", "PID", "PROCESS", "EPHEMERALS", "SERVICE"};
-    const size_t columns = count_columns(COLUMNS);
-    char **cells = xcalloc((s->disconnected.n + 1) * COLUMNS, sizeof *cells), **cell = cells;
-    for (size_t i = 0; i < columns; i++) *cell++ = xstrdup(headings[i]);
-
+    struct text_table t = begin_table("SESSION PID PROCESS EPHEMERALS");
     usage_each(item, &s->disconnected) {
         if (usage_list_of(&counts->own, item->session).n > 0) continue;
         const struct connection at_leader = {.session = item->session, .at = sessions_of_leader(s)};
@@ -247,12 +237,14 @@ static void print_disconnected(const struct globals *g, const struct sessions *s
         int64_t pid = process ? process->number : UNKNOWN;
         const char *name = process ? (const char *)process->text.p : "-";
 
-        *cell++ = xasprintf("0x%" PRIx64, (uint64_t)item->session);
-        *cell++ = number_cell(pid);
-        *cell++ = text_cell(name);
-        *cell++ = number_cell((int64_t)owned.n);
-        if (columns == COLUMNS) *cell++ = service_cell(item->session);
-        if (!g->json) continue;
+        if (!g->json) {
+            text_table_add(&t, xasprintf("0x%" PRIx64, (uint64_t)item->session));
+            text_table_add(&t, number_cell(pid));
+            text_table_add(&t, text_cell(name));
+            text_table_add(&t, number_cell((int64_t)owned.n));
+            add_service_cell(&t, item->session);
+            continue;
+        }
 
         json_t *line = OBJECT(disconnected_object, (session, item->session), (pid, number_json(pid)),
                               (process, NULL_UNLESS(process, name)), (ephemerals, (int64_t)owned.n),
@@ -263,12 +255,8 @@ static void print_disconnected(const struct globals *g, const struct sessions *s
     }
 
     struct bytes b = {0};
-    size_t rows = (size_t)(cell - cells) / columns;
-    if (!g->json && rows > 1) table_put_for_output(&b, (const char *const *)cells, columns, rows);
-    if (!g->json && rows == 1) bytes_printf(&b, "each session has a connection\n");
+    if (!text_table_end(&t, &b) && !g->json) bytes_printf(&b, "each session has a connection\n");
     talk_print(&b);
-    while (cell > cells) free(*--cell);
-    free(cells);
 }
 
 /* --- the command --- */

@@ -51,6 +51,22 @@ bool client_processes_contain(const struct client_processes *p, int64_t pid, con
     return client_word_names(p->word, pid, name) || (pid && map_get(&p->descendants, (uint64_t)pid));
 }
 
+void service_sessions_find(struct map *names, const struct sessions *sessions, const struct request_counts *counts)
+{
+    for (size_t i = 0; i < json_array_size(sessions->services); i++) {
+        const char *name = FIELD(json_array_get(sessions->services, i), status_service, name);
+        struct client_processes own =
+            client_processes_find((struct client_word){CLIENT_BY_SERVICE, name}, sessions, counts);
+
+        connections_each(c, sessions)
+            if (client_processes_contain(&own, c->pid, c->process)) map_put(names, (uint64_t)c->session, (void *)name);
+        usage_each(process, &counts->processes)
+            if (client_processes_contain(&own, process->number, (const char *)process->text.p))
+                map_put(names, (uint64_t)process->session, (void *)name);
+        client_processes_free(&own);
+    }
+}
+
 void client_processes_note_killed(const char *dir)
 {
     struct map seen = {0};

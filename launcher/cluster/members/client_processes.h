@@ -21,6 +21,11 @@ void client_processes_free(struct client_processes *p);
 /* Returns true if the process is selected. pid: 0 if it is unknown. */
 bool client_processes_contain(const struct client_processes *p, int64_t pid, const char *name);
 
+/* Adds the sessions of the services in sessions->services to a map from the id of a session to the name of its service,
+ * which is borrowed. It lacks the sessions whose processes are unknown. The other members of *sessions may be empty.
+ * The caller calls map_free(). */
+void service_sessions_find(struct map *names, const struct sessions *sessions, const struct request_counts *counts);
+
 /* Records the processes of clients that have received SIGKILL. Their sockets can outlast the start of the next fault,
  * which must not count as the cause of their exit. */
 void client_processes_note_killed(const char *dir);

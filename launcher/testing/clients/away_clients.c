@@ -87,7 +87,7 @@ static struct client_session session_of(const struct away_search *s, const struc
     } else if (connection && works(&s->away->status, connection->at->server, key_of(client))) {
         client->state = AWAY_RECONNECTED;
         one.serving_it = connection->at->server;
-    } else if (trail->last.connected_us > s->away->at_us && !trail->last.disconnected_us) {
+    } else if (trail->last.connected_us > s->away->at_us && session_is_connected(trail)) {
         client->state = AWAY_RECONNECTED; /* after its server has written the list */
     }
 
@@ -273,6 +273,7 @@ static bool read_evidence(struct away_clients *away, struct cluster_handle *ense
 {
     away->end = cluster_handle_status(ensemble);
     away->status = cluster_status_in(away->end);
+    away->at_us = clock_us();
     if (!FIELD(away->end, result_line, cluster))
         *why = xstrdup("the cluster has stopped");
     else if (away->status.attached || away->status.voters > (int64_t)away->status.n)
@@ -280,7 +281,6 @@ static bool read_evidence(struct away_clients *away, struct cluster_handle *ense
     if (*why) return false;
 
     /* The servers answer after their earlier events, so the trails are at least as new as the lists. */
-    away->at_us = clock_us();
     sessions_read(&away->sessions, &ensemble->cluster, &away->status);
     request_counts_read_clients(&away->counts, away->status.dir);
     if (away->counts.uncounted.n > 0)

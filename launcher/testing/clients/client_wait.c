@@ -54,12 +54,7 @@ static const struct incident *fault_of(const struct away_client *client, const s
                                        const struct events_log *log)
 {
     int64_t since_us = client->earlier_us ? client->earlier_us : client->trail->last.connected_us;
-    for (size_t i = in->n; i-- > 0;) {
-        const struct incident *incident = &in->all[i];
-        if (incident->run != &log->runs[log->n_runs - 1] || incident->at_us < since_us) break;
-        if (incident_is_fault(incident) && (!client->lost_us || incident->at_us <= client->lost_us)) return incident;
-    }
-    return NULL;
+    return last_fault_between(in, log, since_us, client->lost_us);
 }
 
 static void put_client(struct bytes *b, const struct away_client *client, const struct incident *fault)

@@ -10,10 +10,8 @@
 #include "base/xalloc.h"
 #include "control/request_trace.h"
 #include "launcher/cluster/members/client_processes.h"
-#include "launcher/history/incidents/incidents.h"
 #include "launcher/protocol/fields.h"
 #include "launcher/protocol/services.h"
-#include "launcher/testing/clients/own_exits.h"
 #include "os/clock.h"
 
 enum {
@@ -23,7 +21,11 @@ enum {
     SAME_MOMENT_US = BACK_AFTER_MS * US_PER_MS,
 
     /* The time that a crashed process can need to exit on a busy machine. */
-    EXIT_US = 2000 * US_PER_MS
+    EXIT_US = 2000 * US_PER_MS,
+
+    /* A keeper reports the exit of a service at most this long after its socket has closed, except on a busy machine.
+     */
+    REPORT_US = 1000 * US_PER_MS
 };
 
 /* The events about faults during a connection of a client. */
@@ -85,6 +87,19 @@ int64_t crashed_clients_known_us(const struct away_clients *away)
 }
 
 /* --- the fault --- */
+
+const struct incident *last_fault_between(const struct incidents *in, const struct events_log *log, int64_t from_us,
+                                          int64_t until_us)
+{
+    for (size_t i = in->n; i-- > 0;) {
+        const struct incident *incident = &in->all[i];
+        if (incident->run != &log->runs[log->n_runs - 1]) break;
+
+        bool is_between = incident->at_us >= from_us && (!until_us || incident->at_us <= until_us);
+        if (is_between && incident_is_fault(incident)) return incident;
+    }
+    return NULL;
+}
 
 static bool is_fault_of(const struct event_line *event, const char *verb)
 {
@@ -213,15 +228,87 @@ static char *cut_text(const struct away_clients *away, const struct away_client 
     if (!has_returned && !was_cut(away, client, &met)) return NULL;
 
     /* A server detects some faults late, so the fault can be older than the connection. */
-    const struct incident *last = NULL;
-    for (const struct incident *incident = in->all; incident && incident < in->all + in->n; incident++) {
-        bool is_earlier = !client->lost_us || incident->at_us <= client->lost_us;
-        if (incident->run == &log->runs[log->n_runs - 1] && is_earlier && incident_is_fault(incident)) last = incident;
-    }
+    const struct incident *last = last_fault_between(in, log, INT64_MIN, client->lost_us);
 
     const struct event_line *hit = has_returned && !met.hit ? earlier_hit(log, client->trail) : met.hit;
     if (hit) return xasprintf("%s hit %s", FIELD(hit, TRACE_HIT, verb), FIELD(hit, TRACE_HIT, request));
     return last ? xstrdup(last->what) : NULL;
+}
+
+/* --- the exits of services --- */
+
+enum own_exit {
+    OWN_EXIT_NONE,  /* a command or the test may have ended the process, or --restart replaces it */
+    OWN_EXIT_EARLY, /* the service has exited with 0, and no fault has begun since its start */
+    OWN_EXIT_OTHER
+};
+
+/* One run of a service. */
+struct service_run {
+    int64_t started_us;
+    bool is_ended_by_command;
+    const struct event_line *exit; /* NULL if its keeper has not reported one */
+};
+
+static struct service_run find_run(const struct events_log *log, const char *name, int64_t connected_us)
+{
+    struct service_run run = {0};
+    for (const struct event_line *event = log->events; event < log->events + log->n_events; event++) {
+        if (event->kind != TRACE_SERVICE || event->run + 1 != log->n_runs) continue;
+        if (strcmp(FIELD(event, TRACE_SERVICE, service), name) != 0) continue;
+
+        const enum service_change change = service_change_of(event->line);
+        if (change == CHANGE_STARTED && event->at_us <= connected_us) run = (struct service_run){event->at_us, 0, NULL};
+        if (run.exit) continue;
+
+        run.is_ended_by_command |= change == CHANGE_KILLED || change == CHANGE_STOPPED || change == CHANGE_LOST;
+        run.is_ended_by_command |= change == CHANGE_EXITED && FIELD(event, TRACE_SERVICE, ordered);
+        if (change == CHANGE_EXITED) run.exit = event;
+    }
+    return run;
+}
+
+/* Returns the element of the status for the service that has started a process, which is borrowed; NULL if there is
+ * none. */
+static const json_t *service_of_process(const struct away_clients *away, int64_t pid)
+{
+    usage_each(ancestor, &away->counts.ancestors) {
+        for (size_t i = 0; ancestor->session == pid && i < json_array_size(away->status.services); i++) {
+            const json_t *service = json_array_get(away->status.services, i);
+            if (FIELD(service, status_service, keeper) == ancestor->number) return service;
+        }
+    }
+    return NULL;
+}
+
+/* Decides whether a client in away->exited, which belongs to this service, has ended by itself. The verdict misses such
+ * an end if the status is 0, or if a start script hides it. */
+static enum own_exit own_exit_of(const struct away_clients *away, const struct away_client *client,
+                                 const json_t *service, const struct incidents *in)
+{
+    const struct events_log *log = &away->log;
+    const struct service_run run =
+        find_run(log, FIELD(service, status_service, name), client->trail->last.connected_us);
+
+    /* Without the start, the event log may also have deleted the command that has ended the process. */
+    if (!run.started_us || run.is_ended_by_command) return OWN_EXIT_NONE;
+
+    /* The process is a child of a service that still runs, or the report of the exit is on its way. */
+    if (!run.exit) {
+        /* No event shows that a test has killed a child. A fault that was armed before the start can cut it. */
+        bool is_child = client->pid != FIELD(service, status_service, pid);
+        bool has_met_fault = last_fault_between(in, log, run.started_us, client->lost_us) ||
+                             (client->lost_us && client_was_cut(away, client));
+        if (is_child && !has_met_fault) return OWN_EXIT_NONE;
+
+        bool may_be_reported = !is_child || !client->lost_us || away->at_us - client->lost_us < REPORT_US;
+        return may_be_reported && FIELD(service, status_service, restart) ? OWN_EXIT_NONE : OWN_EXIT_OTHER;
+    }
+    if (FIELD(run.exit, TRACE_SERVICE, restarts)) return OWN_EXIT_NONE;
+
+    const bool is_early =
+        !service_event_is_crash(run.exit->line) && !last_fault_between(in, log, run.started_us, run.exit->at_us);
+    return is_early ? OWN_EXIT_EARLY : OWN_EXIT_OTHER;
 }
 
 /* --- the warning --- */

@@ -9,8 +9,12 @@
 #ifndef LAUNCHER_CRASHED_CLIENTS_H
 #define LAUNCHER_CRASHED_CLIENTS_H
 
+#include "launcher/history/incidents/incidents.h"
 #include "launcher/testing/clients/away_clients.h"
 
+/* Returns the last fault of the present run that began between two times, or NULL. until_us: 0 for no limit. */
+const struct incident *last_fault_between(const struct incidents *in, const struct events_log *log, int64_t from_us,
+                                          int64_t until_us);
 /* Returns true if a fault has ended the last connection of a client, or if the client has left before it had shown that
  * it was back. */
 bool client_was_cut(const struct away_clients *away, const struct away_client *client);
@@ -32,8 +36,8 @@ struct ephemeral_selection {
 };
 
 /* Returns a warning about the crashed clients that have left selected znodes, which the caller frees. *n_left is the
- * number of these znodes. They include each process of a service that has ended by itself (own_exits.h). Returns NULL
- * if there are none, or if this is unknown. It waits for no client. */
+ * number of these znodes. They include each process of a service that has ended by itself. Returns NULL if there are
+ * none, or if this is unknown. It waits for no client. */
 char *crashed_owners_find(struct cluster_handle *ensemble, const struct cluster_status *status,
                           const struct ephemeral_selection *selection, int64_t *n_left);
 

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/xalloc.h"
-#include "launcher/cluster/members/service_sessions.h"
+#include "launcher/cluster/members/client_processes.h"
 #include "launcher/cluster/members/sessions.h"
 #include "launcher/history/incidents/incidents.h"
 #include "launcher/protocol/fields.h"

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/xalloc.h"
-#include "launcher/cluster/members/service_sessions.h"
+#include "launcher/cluster/members/client_processes.h"
 #include "launcher/protocol/services.h"
 #include "launcher/system/platform.h"
 #include "launcher/system/text.h"
@@ -198,7 +198,6 @@ static void read_evidence(struct away_clients *e, struct cluster_handle *ensembl
     char *why = NULL;
     away_clients_free(e);
     away_clients_read(e, ensemble, (struct client_word){.by = CLIENT_NONE}, BRIEF_RETURN_ANY, &why);
-    if (!e->at_us) e->at_us = clock_us();
     free(why);
 }
 

@@ -14,7 +14,6 @@
 #include "launcher/testing/clients/earlier_sessions.h"
 #include "launcher/testing/clients/selected_clients.h"
 #include "launcher/testing/services/service_returns.h"
-#include "os/clock.h"
 
 /* --- faults --- */
 
@@ -63,7 +62,6 @@ void service_evidence_read(struct service_evidence *e, struct cluster_handle *en
     struct away_clients *away = &e->away;
     char *why = NULL;
     away_clients_read(away, ensemble, (struct client_word){.by = CLIENT_NONE}, BRIEF_RETURN_ANY, &why);
-    if (!away->at_us) away->at_us = clock_us();
 
     /* A service belongs to its own test, which need not be the current one. */
     away->sessions.test_began_us = 0;
@@ -103,7 +101,7 @@ static bool is_alive(const struct sessions *sessions, const struct session_trail
 
 static bool is_used(const struct away_clients *away, const struct session_trail *trail)
 {
-    bool is_kept = !trail->last.disconnected_us && !trail->closed_us && !trail->expired_us && !trail->is_withheld;
+    bool is_kept = session_is_connected(trail) && !trail->is_withheld;
     return trail->has_request || is_kept || map_get(&away->replacements, (uint64_t)trail->session);
 }
 
