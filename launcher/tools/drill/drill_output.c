@@ -200,11 +200,10 @@ static void put_indented(struct bytes *b, const char *text)
     }
 }
 
-static void put_repetition(struct bytes *b, const json_t *result)
+static void put_kept(struct bytes *b, const json_t *result)
 {
     if (FIELD_HAS(result, drill_result_line, kept))
         bytes_printf(b, "  the folder was kept: %s\n", FIELD(result, drill_result_line, kept));
-    bytes_printf(b, "  again: %s\n", FIELD(result, drill_result_line, again));
 }
 
 static void put_failure(struct bytes *b, const json_t *result)
@@ -212,7 +211,8 @@ static void put_failure(struct bytes *b, const json_t *result)
     bytes_printf(b, "%s: %s\n", title_of(result), FIELD(result, drill_result_line, headline));
     put_indented(b, FIELD(result, drill_result_line, evidence));
     put_indented(b, FIELD(result, drill_result_line, remedy));
-    put_repetition(b, result);
+    put_kept(b, result);
+    bytes_printf(b, "  again: %s\n", FIELD(result, drill_result_line, again));
 }
 
 static bool have_same_finding(const json_t *a, const json_t *b)
@@ -231,16 +231,16 @@ static void put_failures(struct bytes *b, const struct drill_output *o)
         bytes_printf(b, "\n");
         put_failure(b, o->results[i]);
 
-        struct bytes others = {0}, repetitions = {0};
+        struct bytes others = {0}, folders = {0};
         for (size_t k = i + 1; k < o->n; k++) {
             if (!have_same_finding(o->results[k], o->results[i])) continue;
             bytes_printf(&others, "%s%s", others.len ? ", " : "The same finding: ", title_of(o->results[k]));
-            put_repetition(&repetitions, o->results[k]);
+            put_kept(&folders, o->results[k]);
         }
         put_indented(b, bytes_text(&others));
-        bytes_printf(b, "%s", bytes_text(&repetitions));
+        bytes_printf(b, "%s", bytes_text(&folders));
         bytes_free(&others);
-        bytes_free(&repetitions);
+        bytes_free(&folders);
     }
 }
 

@@ -106,5 +106,5 @@ class Judgement(Case):
         self.assertNotIn("--ignore", again["remedy"])
         self.assertIn("ephemeralOwner", exists["remedy"])
         self.assertRegex(check["summary"], ": degraded$")
-        self.assertEqual([shared.count(text) for text in ("FAIL", "--ignore /packages\n", "again:")], [2, 1, 2])
+        self.assertEqual([shared.count(text) for text in ("FAIL", "--ignore /packages\n", "again:")], [2, 1, 1])
         self.assertEqual(pathlib.Path(self.folder, "setups").read_text(), "\n" * 3)  # one run without a fault serves both
