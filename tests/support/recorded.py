@@ -38,3 +38,8 @@ def connection_changes(*names: str) -> str:
     """Returns a pattern for the sentences that check_service_lines.c has recorded about the service a and zoo1, in this order."""
     sentences = [line_after("unit/check_service_lines.txt", "== " + name) for name in names]
     return ".*".join(re.sub(r"[\d.]+ m?s$", r"\\d", sentence) for sentence in sentences)
+
+
+def pool_count(name: str) -> str:
+    """Returns a pattern for the beginning of a recorded sentence about several sessions. Its group is their number."""
+    return re.escape(line_after("unit/check_service_lines.txt", "== " + name).split(" 3 ")[0]) + r" (\d+)"

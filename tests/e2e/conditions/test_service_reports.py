@@ -18,6 +18,9 @@ import recorded
 import sample_service
 from ensemble import program, wait_for
 
+POOL_LOST = recorded.pool_count("pool lost")
+POOL_RECONNECTED = recorded.pool_count("pool reconnected")
+
 
 def sample(name: str, mode: str = "return") -> tuple[str, ...]:
     return sys.executable, "-B", sample_service.__file__, name, mode
@@ -94,7 +97,7 @@ class Connections(Case):
         for command in "drop-clients all", "wait services", "down":
             self.do(command)
         expected = self.pc(self.at, "timeline")[1]
-        self.assertIn("service a lost its connection", expected)
+        self.assertRegex(expected, recorded.connection_changes("lost"))
 
         counts = pathlib.Path(self.at, "run/usage/1.counts")
         rest, converted = counts.read_bytes(), bytearray()
@@ -137,8 +140,8 @@ class Connections(Case):
         wait_for("the line of the reconnects", lambda: "reconnected" in followed.read_text())
         self.do("wait clients")
         for text in followed.read_text(), self.do("timeline"):
-            self.assertEqual(re.findall(r"service a lost (\d+)", text), ["3"], text)
-        self.assertEqual(re.findall(r"service a reconnected (\d+)", self.do("timeline")), ["3"])
+            self.assertEqual(re.findall(POOL_LOST, text), ["3"], text)
+        self.assertEqual(re.findall(POOL_RECONNECTED, self.do("timeline")), ["3"])
 
 
 class Waits(Case):
@@ -237,7 +240,7 @@ class Frozen(Case):
         self.freeze(self.done(at, "status")["servers"][0]["pid"])
         code, _, err = self.pc(at, "sessions")
         self.assertEqual(code, 1, err)
-        self.assertIn("zoo1 did not list client connections. A server does not answer", err)
+        self.assertIn(recorded.service_text("silent server"), err)
 
     @harness.slow
     def test_timeline_asks_a_frozen_server_only_for_its_status(self) -> None:

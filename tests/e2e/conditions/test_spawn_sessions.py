@@ -11,6 +11,7 @@ from typing import Any
 
 import harness
 import needs
+import recorded
 import wire
 from ensemble import program, wait_for
 from service_case import IDLE, Case, sample
@@ -223,13 +224,16 @@ class Ends(Case):
         self.do("wait znode /a = absent --timeout 5s")
         self.assertNotIn("expire", [incident["kind"] for incident in self.objects(self.at, "timeline")])
 
+    def test_a_timeout_reports_the_missing_session(self) -> None:
+        self.assertIn(recorded.service_text("no session"), self.fails(5, "spawn a --timeout 300ms -- sleep 600"))
+
     @harness.peers
     def test_a_server_that_lists_no_clients_disproves_no_session(self) -> None:
         self.need_apache()
         self.at = self.cluster("unlisted")
         self.do("up 1 --engine apache --set 4lw.commands.whitelist=srvr")
         err = self.fails(5, "spawn a --timeout 2s --", *sample("a"))
-        self.assertEqual(("4lw.commands.whitelist" in err, "has not opened" in err), (True, False), err)
+        self.assertEqual(("4lw.commands.whitelist" in err, recorded.service_text("no session") in err), (True, False), err)
         self.spawn("b", sample("b"), "--ready", "znode /b")
 
 

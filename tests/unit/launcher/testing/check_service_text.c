@@ -64,4 +64,27 @@ TEST(watch_refuses_to_isolate_a_service)
     free(why);
 }
 
+TEST(a_service_without_a_session_fails)
+{
+    json_t *service = OBJECT(status_service, (name, "a"));
+    struct bytes b = {0};
+
+    service_put_verdict(&b, service, &(struct service_verdict){.finding = FINDING_NO_SESSION});
+    char *text = bytes_text(&b);
+    text[strcspn(text, ".")] = '\0';
+    ck_golden("no session", text);
+    bytes_free(&b);
+    json_decref(service);
+}
+
+TEST(a_silent_server_lists_no_clients)
+{
+    static const struct server_status server = {.id = 1, .state = SERVER_SILENT};
+    static const struct sessions sessions = {.listings = {{&server, .state = LISTING_FAILED}}, .n_listings = 1};
+
+    char *problem = sessions_problem(&sessions);
+    ck_golden("silent server", problem);
+    free(problem);
+}
+
 UNIT("service_text")
