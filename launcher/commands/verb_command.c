@@ -91,6 +91,10 @@ static int expire_service(const struct command *self, struct globals *g, json_t 
 
 int verb_command_run(const struct command *self, struct globals *g, int argc, char **argv)
 {
+    /* The request has a timeout in each case, and the parser removes some words. */
+    bool has_limit = false;
+    for (int i = 1; i < argc; i++) has_limit |= strncmp(argv[i], "--timeout", strlen("--timeout")) == 0;
+
     int exit = EXIT_DONE;
     json_t *request = fault_parse(self, g, argc, argv, &exit);
     if (!request) return exit;
@@ -99,8 +103,6 @@ int verb_command_run(const struct command *self, struct globals *g, int argc, ch
     if (expires && FIELD_HAS(request, service_expiry_request, service)) return expire_service(self, g, request);
 
     bool starts = strcmp(self->name, "start") == 0 || strcmp(self->name, "restart") == 0;
-    bool has_limit = false; /* the request has a timeout in each case */
-    for (int i = 1; i < argc; i++) has_limit |= strncmp(argv[i], "--timeout", strlen("--timeout")) == 0;
     if (starts && target_has_service(FIELD(request, target_request, target)))
         return start_services(self, g, request, has_limit);
     return fault_request(self, g, request,

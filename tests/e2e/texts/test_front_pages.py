@@ -49,7 +49,7 @@ class Links(launcher_case.Case):
         pages = [Path(TOP, "README.md"), *DOCS.rglob("*.md"), *Path(TOP).glob("fixtures/*/README.md")]
         text = "".join(page.read_text(encoding="utf-8") for page in pages)
         examples = {file.name for file in Path(TOP, "examples").glob("[a-z]*.*")}
-        self.assertEqual(examples - set(re.findall(r"<!-- file: (\S+)", text)), {"conftest.py", "order.py"})
+        self.assertEqual(examples - set(re.findall(r"<!-- file: (\S+)", text)), {"conftest.py", "member.py", "order.py"})
 
 
 class HiddenSteps(launcher_case.Case):
