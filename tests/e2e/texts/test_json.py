@@ -158,6 +158,11 @@ class Json(network_case.Case):
                              os.path.join(DOCS, "..", "..", "examples", "forgetful.py"), code=1)
         self.assertEqual([line.get("result") for line in lines], [None, "survived", "failed", None])
 
+    @harness.slow
+    def test_a_drill_of_the_example_in_the_help(self):
+        lines = self.objects(None, "drill", "--only", "session-expired", "--", sys.executable, os.path.join(DOCS, "..", "..", "examples", "member.py"))
+        self.assertEqual([line.get("result") for line in lines], [None, "survived", None])
+
     def break_everything(self, run):
         for args in (("kill", "leader"), ("restart", "all"), ("restart", "all", "--rolling"), ("stop", "follower"), ("up",), ("pause", "follower"), ("resume", "all"),
                      ("partition", "1", "/", "2,3"), ("heal",), ("isolate", "follower", "--one-way", "in"),
