@@ -163,9 +163,10 @@ static void expire_sessions(struct strike *s)
 struct loss {
     struct strike *strike;
     int64_t within_us;
-    const char *kinds; /* lines; "": the first request of a new session */
+    const char *kinds; /* lines; "": any */
     bool is_reply;
     int64_t session;               /* 0: any of the service */
+    int64_t opened_after_us;       /* the fault spares the sessions that are older; 0: none */
     void (*cause)(struct loss *l); /* it is called once when the fault is armed, and makes the request come; or NULL */
     struct usage_list watches;     /* for that function */
 };
@@ -188,7 +189,7 @@ static int64_t lose_any(struct loss *l)
     const char *verb = l->is_reply ? "drop-reply" : "drop-request";
     json_t *request = OBJECT(armed_request, (cmd, verb), (target, "all"), (timeout_ms, l->within_us / US_PER_MS));
     if (l->session) FIELD_SET(request, armed_request, session, l->session);
-    FIELDS_SET(request, exact_request, (kinds, l->kinds), (of_new_session, *l->kinds == '\0'),
+    FIELDS_SET(request, exact_request, (kinds, l->kinds), (opened_after_us, l->opened_after_us),
                (needs_success, l->is_reply), (stalls, true));
 
     /* The cause needs the handle of the testbed meanwhile. */
@@ -283,7 +284,7 @@ static void expire_when_armed(struct loss *l)
 static void interrupt_recovery(struct strike *s)
 {
     int64_t within_us = s->sampler->timeout_us + NEW_SESSION_WITHIN_US;
-    int64_t session = lose(&(struct loss){s, within_us, "", .cause = expire_when_armed});
+    int64_t session = lose(&(struct loss){s, within_us, "", .opened_after_us = clock_us(), .cause = expire_when_armed});
     if (s->omitted || s->testbed->problem) return;
 
     add_story(s, xstrdup(session ? "The first request of a new session was lost." : "No request followed."), 0);

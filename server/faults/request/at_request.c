@@ -82,12 +82,12 @@ static void report_hit(void *arg, struct slice name, int64_t session)
 /* {"cmd":"lose","fault":"reply lost","path":"2f61","session":"0x1000..","op":4,"id":18}
  * Injects the fault once, at the next request or event with this path and session, both of which are optional. Answers
  * at once, and again with {"lost":"set /a"}, "fault", "op" and "session" when it has happened. fault "" cancels it.
- * path is hexadecimal, and so is "kinds", which has the permitted kinds of request as lines. For "of_new_session",
+ * path is hexadecimal, and so is "kinds", which has the permitted kinds of request as lines. For "opened_after_us",
  * "needs_success" and "stalls", see struct request_target. */
 static void lose(struct messages *o, struct slice line)
 {
     struct request_target t = {.nth = 1,
-                               .of_new_session = message_number(line, "of_new_session", 0) != 0,
+                               .opened_after_us = message_number(line, "opened_after_us", 0),
                                .needs_success = message_number(line, "needs_success", 0) != 0,
                                .stalls = message_number(line, "stalls", 0) != 0,
                                .hit = report_hit,

@@ -34,7 +34,6 @@ struct requests {
     struct request_target target;
     char *names, *aliases, *path; /* the bytes of these fields of the target */
     int64_t *met;                 /* for each name, the number of such requests or events until now */
-    int64_t aimed_us;
     bool is_spent;            /* target.hit was called */
     struct waiter *stall_end; /* resets the stalled connections */
     struct turns turns;
@@ -115,8 +114,7 @@ static bool can_hit(const struct request_target *t, bool is_event, struct slice 
 static int64_t *match(struct requests *q, const struct conn_requests *r, bool is_event, struct slice frame)
 {
     const struct request_target *t = &q->target;
-    bool is_other_session =
-        (t->session != 0 && t->session != r->session) || (t->of_new_session && r->opened_us < q->aimed_us);
+    bool is_other_session = (t->session != 0 && t->session != r->session) || r->opened_us < t->opened_after_us;
     if (q->is_spent || is_other_session || !can_hit(t, is_event, frame)) return NULL;
 
     bytes_clear(&q->naming);
@@ -547,7 +545,6 @@ void requests_aim(struct net *n, const struct request_target *t)
     free(q->path);
     free(q->met);
     q->target = *t;
-    q->aimed_us = clock_us();
     q->is_spent = false;
     q->names = keep(&q->target.names);
     q->aliases = keep(&q->target.aliases);

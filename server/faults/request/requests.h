@@ -71,7 +71,7 @@ struct request_target {
     int64_t nth;                  /* the first one for which the others hold is 1 */
     int64_t settle_us, outage_us; /* see struct session_fault */
     bool by_kind;                 /* the names are those of request_kind_put() */
-    bool of_new_session;          /* the session must be opened after the fault is armed */
+    int64_t opened_after_us;      /* the session must be opened after this time of clock_us(); 0: any */
 
     /* For a lost request or reply. */
     bool needs_success; /* only the reply to a write that succeeds is lost. Needs one name, and `stalls` */

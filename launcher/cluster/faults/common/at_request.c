@@ -24,7 +24,7 @@ void at_request_put_aim(struct bytes *b, const struct fault *f, const json_t *op
 {
     const char *path = FIELD(options, armed_request, path), *session = FIELD_TEXT(options, armed_request, session);
     bytes_printf(b, "the next %s", f->hits);
-    if (FIELD(options, exact_request, of_new_session)) bytes_printf(b, " of a new session");
+    if (FIELD(options, exact_request, opened_after_us)) bytes_printf(b, " of a new session");
     if (*path) bytes_printf(b, " of %s", path);
     if (*session) bytes_printf(b, " of session %s", session);
 }
@@ -33,7 +33,7 @@ void at_request_put_aim(struct bytes *b, const struct fault *f, const json_t *op
 struct lose_message {
     const char *fault;
     json_t *path, *session, *kinds;
-    int64_t op, of_new_session, needs_success, stalls;
+    int64_t op, opened_after_us, needs_success, stalls;
 };
 
 void at_request_aim(json_t *message, const struct fault *f, const json_t *options)
@@ -46,7 +46,7 @@ void at_request_aim(json_t *message, const struct fault *f, const json_t *option
     if (!FIELD_HAS(options, exact_request, kinds)) return;
 
     FIELDS_SET(message, lose_message, (kinds, text_hex_json(FIELD(options, exact_request, kinds))),
-               (of_new_session, (int64_t)FIELD(options, exact_request, of_new_session)),
+               (opened_after_us, FIELD(options, exact_request, opened_after_us)),
                (needs_success, (int64_t)FIELD(options, exact_request, needs_success)),
                (stalls, (int64_t)FIELD(options, exact_request, stalls)));
 }

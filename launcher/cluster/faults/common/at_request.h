@@ -30,7 +30,8 @@ extern const struct option_row at_request_params[];
  * describes them. The field `sessions` of the result contains the affected session. */
 struct exact_request {
     const char *kinds; /* lines of request_kind_put() */
-    bool of_new_session, needs_success, stalls;
+    int64_t opened_after_us;
+    bool needs_success, stalls;
 };
 
 /* The request has the field "op", the number of the operation. The server repeats it when the fault is triggered. */
