@@ -10,6 +10,7 @@ usage: drill_work.py KIND
   late-session     has a short session, and registers once in a second one that begins 6 s later
   slow-start       needs 8 s to start, and exits when its session has expired
   twice            registers in its first two sessions
+  hesitates        registers 2 s after its first session has expired, with a single attempt
   creates-once     exits if its persistent znode exists"""
 import contextlib
 import os
@@ -110,6 +111,15 @@ def twice():
     register(zk)
     expiry_of(zk).wait()
     register(zk)
+
+
+def hesitates():
+    zk = connect()
+    register(zk)
+    expiry_of(zk).wait()
+    time.sleep(2)
+    with contextlib.suppress(KazooException):
+        zk.create("/worker", ephemeral=True)
 
 
 def creates_once():

@@ -9,6 +9,7 @@
 #include "launcher/system/text.h"
 #include "launcher/testing/output/client_error.h"
 #include "launcher/testing/services/service_text.h"
+#include "launcher/tools/drill/drill_plan.h"
 #include "launcher/tools/drill/routine_text.h"
 #include "os/files/text.h"
 #include "wire/proto.h"
@@ -20,6 +21,8 @@ enum {
     FINDING_LINES = 3,
     SHORT_TICK_TIMEOUT_US = 10 * US_PER_S
 };
+
+#define WORK_IS_UNKNOWN "the servers do not report whether the service sends requests. To verify its work, use --check"
 
 /* --- the routine --- */
 
@@ -59,7 +62,11 @@ json_t *routine_line_new(const struct sampler *o, const struct routine *routine,
     struct bytes text = {0}, idleness = {0};
     routine_put_brief(&text, routine);
     routine_put_idleness(&idleness, routine, o->testbed->options->load != NULL);
-    const char *idle = routine_has_work(routine) ? NULL : bytes_text(&idleness);
+    const char *idle = bytes_text(&idleness);
+
+    /* Without the counts of requests, a busy service can have an empty routine. */
+    if (o->lacks_requests) idle = o->testbed->options->service.spec.check ? NULL : WORK_IS_UNKNOWN;
+    if (routine_has_work(routine)) idle = NULL;
     json_t *line =
         OBJECT(drill_routine_line, (routine, bytes_text(&text)), (sessions, routine_total(routine, RULE_SESSIONS)),
                (ephemerals, routine_total(routine, RULE_EPHEMERALS)), (watches, routine_total(routine, RULE_WATCH)),
@@ -284,6 +291,20 @@ static char *name_finding(const struct trial_judgement *j, const char *headline,
     return xasprintf("%016" PRIx64, hash);
 }
 
+/* Appends the options that repeat the trials on this ensemble. --skip can have changed which instance they strike. */
+static void put_selection(struct bytes *b, const struct trial_record *r)
+{
+    char *names = xasprintf("%s%s", r->earlier, r->strike->trial->name);
+    bytes_printf(b, " --only ");
+    put_word(b, names);
+    free(names);
+
+    for (size_t i = 0; i < json_array_size(r->options->skipped); i++) {
+        const char *name = json_string_value(json_array_get(r->options->skipped, i));
+        if (drill_trial_named(name).instance) bytes_printf(b, " --skip %s", name);
+    }
+}
+
 static void add_failure(json_t *line, const struct trial_record *r)
 {
     const struct diagnosis diagnosis = diagnose(r->strike->trial, r->judgement);
@@ -295,9 +316,7 @@ static void add_failure(json_t *line, const struct trial_record *r)
     routine_put_lines(&after, &r->judgement->after);
 
     struct bytes selection = {0};
-    char *names = xasprintf("%s%s", r->earlier, r->strike->trial->name);
-    bytes_printf(&selection, " --only ");
-    put_word(&selection, names);
+    put_selection(&selection, r);
     char *again = again_line(&r->options->again, bytes_text(&selection));
     char *finding = name_finding(r->judgement, diagnosis.headline, bytes_text(&remedy));
     FIELDS_SET(line, drill_result_line, (finding, finding), (headline, diagnosis.headline),
@@ -311,7 +330,6 @@ static void add_failure(json_t *line, const struct trial_record *r)
     bytes_free(&after);
     free(again);
     free(finding);
-    free(names);
     bytes_free(&selection);
 }
 

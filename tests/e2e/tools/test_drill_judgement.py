@@ -10,6 +10,7 @@ from typing import Any
 import harness
 import launcher_case
 import needs
+from ensemble import program
 from service_case import IDLE
 from transcript_player import TOP
 
@@ -83,6 +84,23 @@ class Judgement(Case):
         self.assertEqual([loaded["routine"].get(key) for key in ("sessions", "ephemerals", "watches", "idle")], [2, 0, 2, None])
         self.assertNotIn("load", loaded["routine"]["routine"])
         self.assertEqual([(d["rule"], d["expected"], d["found"]) for d in lost["differences"]], [("watchers", 2, 1)])
+
+    @needs.SOCK_DIAG.required
+    def test_the_load_does_not_use_up_a_fault_and_again_strikes_the_same_instance(self) -> None:
+        load = shlex.quote(program("zkcli")) + " -server $ZOOKEEPER_CONNECT ls /"
+        loaded, spared = self.side_by_side(
+            lambda: self.drill("second-outage", "--within", "2s", "--load", load, *service("hesitates"), code=1)["second-outage"],
+            lambda: self.drill("frozen", "--instances", "2", "--skip", "outage,frozen:1", *service("watches-once"), code=1)["frozen"])
+        self.assertEqual([(d["rule"], d["found"]) for d in loaded["differences"]], [("ephemerals", 0)])
+        self.assertEqual((spared["instance"], shlex.split(spared["again"])[2:6]), (2, ["--only", "frozen", "--skip", "frozen:1"]))
+
+    def test_unknown_requests_are_not_taken_for_idleness(self) -> None:
+        # Apache ZooKeeper has the same file.
+        uncounted = ["--setup", "touch $PSEUDO_CLUSTER_DIR/run/usage/1.uncounted", *service("lacks-parent")]
+        plain, checked = self.side_by_side(lambda: self.drill("leader-dies", *uncounted), lambda: self.drill("leader-dies", "--check", "true", *uncounted))
+        self.assertIn("--check", plain["end"]["idle"])
+        self.assertNotIn("--load", plain["end"]["idle"])
+        self.assertNotIn("idle", checked["end"])
 
     def test_a_slow_start_or_check_gets_its_time(self) -> None:
         late_znode, late_session, _, _ = self.side_by_side(
