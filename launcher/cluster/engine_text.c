@@ -33,6 +33,5 @@ void engine_warn_of_variable(const char *command)
     const char *engine = getenv("PSEUDO_CLUSTER_ENGINE");
     if (!engine || !*engine || strcmp(engine, engine_name(ENGINE_ZKSERVER)) == 0) return;
 
-    talk_warning(NULL, "`%s` ignores PSEUDO_CLUSTER_ENGINE and uses zkserver; add --engine %s",
-                  command, engine);
+    talk_warning(NULL, "`%s` ignores PSEUDO_CLUSTER_ENGINE and uses zkserver; add --engine %s", command, engine);
 }

@@ -14,11 +14,11 @@ struct drill_options {
     struct service_options service; /* without a name */
     long instances, jobs;
     long within_ms;
-    const char *setup;   /* a shell command, or NULL */
-    const char *load;    /* a shell command, or NULL */
-    json_t *ignored;     /* the patterns of --ignore, or NULL */
+    const char *setup;      /* a shell command, or NULL */
+    const char *load;       /* a shell command, or NULL */
+    json_t *ignored;        /* the patterns of --ignore, or NULL */
     json_t *only, *skipped; /* the names of --only and of --skip (drill_plan.h), or NULL */
-    bool has_short_tick; /* the user has not chosen the tick */
+    bool has_short_tick;    /* the user has not chosen the tick */
 
     bool keep;
     struct report_options reports;
@@ -32,8 +32,8 @@ struct drill_routine_line {
     const char *routine;
     int64_t sessions, ephemerals, watches;
     json_t *notes;
-    const char *idle;  /* why no work was seen, or NULL */
-    bool relearned;    /* a run without a fault has shown that the start was unfinished */
+    const char *idle; /* why no work was seen, or NULL */
+    bool relearned;   /* a run without a fault has shown that the start was unfinished */
 };
 
 #define DRILL_SURVIVED "survived"

@@ -21,8 +21,8 @@ struct sampler {
     struct testbed *testbed;
     struct routine_sample *samples; /* the oldest first; they cover ROUTINE_US as soon as the series is that long */
     size_t n_samples;
-    bool has_baseline; /* the series has had its first look, which gives no sample */
-    bool is_hurried;   /* set by the caller: the looks follow each other closely */
+    bool has_baseline;          /* the series has had its first look, which gives no sample */
+    bool is_hurried;            /* set by the caller: the looks follow each other closely */
     struct handovers handovers; /* during the series */
 
     /* The last look. */

@@ -63,7 +63,7 @@ class Upgrade(launcher_case.Case):
                 self.assertEqual(code, 2, words)
                 self.assertRegex(err, r"another version.* down && .* up\n")
 
-        self.sh(re.search(r"[^ ]*pseudo-cluster -C .*", err)[0], folder)
+        self.sh(err.rpartition(": ")[2], folder)
         self.ok(folder, "cli", "get", "/kept")
 
     def test_a_reset_by_a_supervisor_with_an_older_layout(self):
