@@ -241,6 +241,11 @@ class Timeline(Case):
         self.assertIn("prefers-color-scheme: dark", page)
         recorded = json.loads(re.search(r'(?s)<script type="application/json" id="recorded">(.*?)</script>', page)[1])
         self.assertEqual(recorded["name"], os.path.basename(folder))
+        for incident in recorded["incidents"]:  # only the page gets the account of the sessions
+            del incident["sessions"]
+            for event in incident["facts"]:
+                event.pop("connection", None)
+                event.pop("ends_connections", None)
         self.assertEqual(recorded["incidents"], self.incidents(folder, "--last", "50"))
         missing = os.path.join(folder, "missing", "t.html")
         status, out, err = self.pc(folder, "timeline", "--html", missing)
