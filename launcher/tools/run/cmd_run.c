@@ -99,6 +99,7 @@ static struct run_process {
 static struct sandbox sandbox;
 static json_t *discarded; /* of sandbox_discarded() */
 static bool has_own_terminal;
+static volatile sig_atomic_t is_starting; /* a signal may be older than the processes, so they have not received it */
 static struct service_results services;
 
 /* --- the command and the scenario --- */
@@ -120,7 +121,7 @@ static void pass_on(int signal, siginfo_t *info, void *context)
     (void)context;
     /* `run` has passed this key on already; see capture.c. */
     if (has_own_terminal && info->si_code == SI_USER && info->si_pid == getpid()) return;
-    if (is_from_terminal(info)) {
+    if (is_from_terminal(info) && !is_starting) {
         if (has_own_terminal && command.pid > 0) kill(-(pid_t)command.pid, signal);
         return;
     }
@@ -134,9 +135,23 @@ static struct sigaction former[PASSED];
 
 static const struct sigaction passing = {.sa_sigaction = pass_on, .sa_flags = SA_SIGINFO | SA_RESTART};
 
-static void pass_signals(void)
+/* Holds the signals until pass_signals(), so that they reach the command and the scenario. Returns the former mask. */
+static sigset_t hold_signals(void)
 {
+    sigset_t set, before;
+    sigemptyset(&set);
+    for (size_t i = 0; i < PASSED; i++) sigaddset(&set, passed[i]);
+    sigprocmask(SIG_BLOCK, &set, &before);
+
+    is_starting = true;
     for (size_t i = 0; i < PASSED; i++) sigaction(passed[i], &passing, &former[i]);
+    return before;
+}
+
+static void pass_signals(const sigset_t *before)
+{
+    sigprocmask(SIG_SETMASK, before, NULL);
+    is_starting = false;
 }
 
 /* A signal that was ignored when `run` started is ignored by the command. */
@@ -150,11 +165,6 @@ static void prepare_command(const void *unused)
 /* Returns the pid; -1 with *why on failure. */
 static pid_t start_command(char **argv, bool to_stderr, char **why)
 {
-    sigset_t set, before;
-    sigemptyset(&set);
-    for (size_t i = 0; i < PASSED; i++) sigaddset(&set, passed[i]);
-    /* Blocks signals until there is a process to which they can be forwarded. */
-    sigprocmask(SIG_BLOCK, &set, &before);
     pid_t pid = spawn(&(struct spawn){.argv = argv,
                                       .out = to_stderr ? STDERR_FILENO : SPAWN_INHERIT,
                                       .dies_with_parent = !sandbox.holder,
@@ -163,7 +173,6 @@ static pid_t start_command(char **argv, bool to_stderr, char **why)
                       why);
     if (pid > 0) command.pid = pid;
     if (pid > 0 && command.capture) capture_begin(command.capture, pid);
-    sigprocmask(SIG_SETMASK, &before, NULL);
     return pid;
 }
 
@@ -235,16 +244,18 @@ static void run_both(struct run_request *w, const char *folder, struct cluster_h
 {
     char *why = NULL;
     program_export_own();
-    pass_signals();
+    sigset_t mask = hold_signals();
     if (w->traffic) traffic.pid = w->report.traffic = run_start_own(w->traffic, NULL);
     command.began_us = clock_us();
-    if (w->command && begin_command(w, &why) != 0) {
+    bool has_begun = !w->command || begin_command(w, &why) == 0;
+    if (has_begun && w->scenario) start_scenario(w, folder);
+    pass_signals(&mask);
+    if (!has_begun) {
         command.exit = talk_fail(EXIT_NO_EXEC, why);
         end_traffic();
         return;
     }
 
-    if (w->scenario) start_scenario(w, folder);
     await_jobs();
     if (w->scenario && !scenario.exit) scenario.exit = script_check_failures(folder);
     if (ensemble) end_services(ensemble); /* they can run in the sandbox */

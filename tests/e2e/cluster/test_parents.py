@@ -122,6 +122,14 @@ class Signals(Case):
         p.terminate()
         self.assertEqual(p.wait(DEADLINE), 3)
 
+    def test_a_signal_during_the_start_reaches_the_script(self):
+        # `run` starts the command, copies a script with CRLF, and then starts the script. The long comment delays that start.
+        script = os.path.join(self.folder, "faults.sh")
+        with open(script, "wb") as f:
+            f.write(b"exec tail -f /dev/null\r\n" + (b"#" * 1000 + b"\r\n") * 1000)
+        for _ in range(3):
+            self.assertEqual(self.run_with(None, "sh", "-c", "kill $PPID; exec tail -f /dev/null", options=("--faults", script)), 128 + signal.SIGTERM)
+
     @needs.PROC_SIGNALS.required
     def test_the_command_of_run_begins_with_the_usual_signals(self):
         mask = "grep -Eq '^SigBlk:[[:space:]]*0+$' /proc/self/status"
