@@ -45,6 +45,7 @@ mvn           maven                -            -              -
 sqlite-shell  sqlite3              -            -              -
 ip            iproute2             -            -              -
 packers       lz4,zstd             -            -              -
+curl          curl                 -            -              -
 rsync         rsync                -            -              -
 zip           zip                  -            -              -
 unzip         unzip                -            -              -
@@ -97,7 +98,7 @@ has_developer_tool() {
     clang-format-* | clang-tidy-* | shellcheck | git) ! by_apt || command -v "$1" >/dev/null 2>&1 ;;
     btrfs) ! by_apt || [ -x /sbin/mkfs.btrfs ] ;;
     debootstrap) there_if_packaged /usr/sbin/debootstrap ;;
-    go | node | npm | zsh | fish | rsync | zip | unzip | cmake | musl-gcc) ! by_apt || command -v "$1" >/dev/null 2>&1 ;;
+    go | node | npm | zsh | fish | rsync | zip | unzip | curl | cmake | musl-gcc) ! by_apt || command -v "$1" >/dev/null 2>&1 ;;
     # Ubuntu packages it only as a snap, which a test cannot control.
     chromium*) ! grep -qs '^ID=debian' /etc/os-release || command -v "$1" >/dev/null 2>&1 ;;
     *) has "$1" ;;

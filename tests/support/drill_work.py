@@ -11,11 +11,15 @@ usage: drill_work.py KIND
   slow-start       needs 8 s to start, and exits when its session has expired
   twice            registers in its first two sessions
   hesitates        registers 2 s after its first session has expired, with a single attempt
-  creates-once     exits if its persistent znode exists"""
+  creates-once     exits if its persistent znode exists
+  counter          answers each HTTP request at $PORT with the next number of a counter
+  repeats-numbers  does the same, but resets the counter when its session has expired"""
 import contextlib
+import http.server
 import os
 import pathlib
 import signal
+import socketserver
 import sys
 import threading
 import time
@@ -124,6 +128,33 @@ def hesitates():
 
 def creates_once():
     connect().create("/settings")
+
+
+def counter(zk=None):
+    zk = zk or connect()
+    zk.retry(zk.ensure_path, "/counter")
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            number = zk.retry(zk.set, "/counter", b"").version
+            self.send_response(200)
+            self.end_headers()
+            self.wfile.write(b"%d\n" % number)
+    socketserver.ThreadingTCPServer(("127.0.0.1", int(os.environ["PORT"])), Handler).serve_forever()
+
+
+def repeats_numbers():
+    zk = connect()
+    lost = expiry_of(zk)
+    threading.Thread(target=counter, args=[zk], daemon=True).start()
+    lost.wait()
+
+    def reset():
+        multi = zk.transaction()
+        multi.delete("/counter")
+        multi.create("/counter")
+        multi.commit()
+    zk.retry(reset)
 
 
 globals()[sys.argv[1].replace("-", "_")]()

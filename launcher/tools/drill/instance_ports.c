@@ -2,9 +2,7 @@
 #include "launcher/tools/drill/instance_ports.h"
 
 #include <stdlib.h>
-#include <unistd.h>
 
-#include "base/map.h"
 #include "os/files/file.h"
 #include "os/process/proc_folder.h"
 
@@ -34,10 +32,10 @@ static bool are_free(uint16_t first)
     return n == PORTS_OFFERED;
 }
 
-uint16_t instance_ports_take(struct ports *locks)
+uint16_t instance_ports_take(struct ports *locks, uint64_t seed)
 {
     uint64_t n_blocks = (uint64_t)(find_end() - FIRST_PORT) / BLOCK_SIZE;
-    uint64_t start = hash_u64((uint64_t)getpid()) % n_blocks;
+    uint64_t start = seed % n_blocks;
     for (uint64_t i = 0; i < n_blocks; i++) {
         uint16_t first = (uint16_t)(FIRST_PORT + ((start + i) % n_blocks * BLOCK_SIZE));
         if (first == REFUSED_BY_FETCH) continue;

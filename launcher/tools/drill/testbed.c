@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/map.h"
 #include "base/xalloc.h"
 #include "launcher/cli/access.h"
 #include "launcher/cli/fault_command.h"
@@ -165,7 +166,7 @@ static bool create_folders(struct testbed *t)
 static json_t *make_variables(struct testbed *t, int number)
 {
     struct instance *instance = &t->instances[number];
-    if (number && !instance->port) instance->port = instance_ports_take(&t->port_locks);
+    if (number && !instance->port) instance->port = instance_ports_take(&t->port_locks, hash_u64((uint64_t)getpid()));
     if (number && !instance->port) {
         testbed_fail(t, EXIT_NO_ENSEMBLE, xasprintf("cannot find ten free ports for $PORT: %s", strerror(errno)));
         return NULL;

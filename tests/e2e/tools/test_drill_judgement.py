@@ -2,7 +2,9 @@
 import json
 import os
 import pathlib
+import re
 import shlex
+import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
@@ -126,3 +128,31 @@ class Judgement(Case):
         self.assertRegex(check["summary"], ": degraded$")
         self.assertEqual([shared.count(text) for text in ("FAIL", "--ignore /packages\n", "again:")], [2, 1, 1])
         self.assertEqual(pathlib.Path(self.folder, "setups").read_text(), "\n" * 3)  # one run without a fault serves both
+
+
+@harness.slow
+class Manual(Case):
+    def example(self, option: str, programs: dict[str, str], code: int) -> list[dict[str, Any]]:
+        """Runs the manual's example with this option and one fault. `programs` has the kind of service for each of its files."""
+        manual = pathlib.Path(TOP, "docs", "tools", "drill.md").read_text(encoding="utf-8")
+        (example,) = (block for block in re.findall(r"```sh\n(.*?)```", manual, re.S) if option in block)
+        for name, kind in programs.items():
+            path = pathlib.Path(self.folder, name)
+            path.write_text(f"#!/bin/sh\nexec {shlex.join(service(kind)[1:])}\n")
+            path.chmod(0o755)
+
+        line = example.replace("pseudo-cluster drill", shlex.quote(program("pseudo-cluster")) + " --json drill --only session-expired --within 8s")
+        done = subprocess.run(["sh", "-c", line], cwd=self.folder, env={**self.env, "no_proxy": "*"}, stdin=subprocess.DEVNULL, capture_output=True, text=True,
+                              timeout=self.limit, check=False)
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        return [json.loads(row) for row in done.stdout.splitlines()]
+
+    @needs.program("curl").required
+    def test_the_check_finds_a_number_that_was_issued_twice(self) -> None:
+        self.assertIn("/counter", self.example("--load", {"start.sh": "counter"}, code=0)[0]["routine"])
+        self.assertRegex(self.example("--load", {"start.sh": "repeats-numbers"}, code=1)[-2]["summary"], r"check.*: \d+$")
+
+    def test_two_programs_share_a_chroot(self) -> None:
+        routine, result = self.example("--setup", {"master": "twice", "worker": "watches-once"}, code=1)[:2]
+        self.assertIn("/app/worker", routine["routine"])
+        self.assertEqual([(d["rule"], d["path"]) for d in result["differences"]], [("watch", "/app/packages")])
