@@ -30,7 +30,7 @@ class Growing(LoadCase):
 
         def changed():
             try:
-                return zk.reconfig(joining, leaving, None)
+                return zk.reconfig_async(joining, leaving, None, -1).get(timeout=ensemble.DEADLINE)
             except (NewConfigNoQuorumError, ReconfigInProcessError, ConnectionLoss):
                 return None
         try:

@@ -120,16 +120,7 @@ class OldLeaderOfOurs(OldApacheLeader):
 class Kills(LoadCase):
     """Kills and restarts every member in turn under a load."""
 
-    def kills(self, word, first):
-        try:
-            self.attempt(word, first)
-        except mixed.LearnerRace:
-            print("# %s: Apache ZooKeeper has hit its own race in revalidateSession(); the attempt is repeated once" % self.id(), flush=True)
-            self.doCleanups()
-            self.setUp()
-            self.attempt(word, first)
-
-    def attempt(self, word, first, rounds=1):
+    def kills(self, word, first, rounds=1):
         ens = self.mixed(word, first)
         self.assert_all_serve(ens, first)
         ens.marks.clear()  # the last check reads the whole logs

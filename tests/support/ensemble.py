@@ -531,7 +531,8 @@ class Ensemble:
             raise AssertionError("%s\n%s" % ("; ".join(bad), tails))
 
     def log_tails(self):
-        return "".join(m.log_tail() for m in self.members)
+        """A member that has exited by itself comes first, because CI cuts long outputs."""
+        return "".join(m.log_tail() for m in sorted(self.members, key=lambda m: m.process is None or m.running()))
 
 
 live = set()

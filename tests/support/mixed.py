@@ -2,7 +2,9 @@
 (data, ACL and Stat of every znode), and problems in Apache's logs.
 
 An ensemble is written as a word: in "ooa", the members 1 and 2 are zkserver, and 3 is Apache; p is Apache of the previous release; a capital letter is an observer."""
+import functools
 import os
+import pathlib
 import re
 import select
 import unittest
@@ -34,6 +36,12 @@ OWN_FAULTS_UNDER_APACHE = re.compile(r'"pif" is null|\[main\] (?:WARN|ERROR) .*[
 # A race in Apache ZooKeeper: a client resumes its session while the learner loses its leader. NIOServerCnxn.readConnectRequest() has seen a
 # running server, and QuorumPeer.run() then sets the learner to null without a common lock. Before Java 15, the exception has no message.
 LEARNER_RACE = re.compile(r'NullPointerException(?:: .*getLearner\(\)" is null)?\n\tat \S+\.LearnerZooKeeperServer\.revalidateSession\(')
+# Another race, in 3.10: a learner that leaves its leader applies the rest of its log without waiting for its CommitProcessor. If that thread
+# has applied a transaction but not yet cached it, the main thread sees a gap, and the JVM exits with 0.
+SHUTDOWN_RACE = re.compile(r"IllegalStateException: Committed proposal cached out of order.*\n(?:\tat .*\n)+?\tat \S+\.fastForwardDataBase\(.*\n"
+                           r"\tat \S+\.ZooKeeperServer\.shutdown\(")
+# A true gap in the leader's proposals causes one of these entries first.
+TRUE_GAP = re.compile(r"Got zxid 0x\w+ expected 0x(?!1\b)|^\d+ \[(?!QuorumPeer).* ERROR .*cached out of order", re.M)
 # Warnings that Apache ZooKeeper also logs in an ensemble without zkserver and without faults.
 EVERYDAY = re.compile(r"NIOServerCnxn - (?:Unexpected exception|Close of session|CancelledKeyException)|expected 0x|Either no config or no quorum|not recommended"
                       r"|Incorrect password|is not set|maxClientCnxns|fsync-ing the write ahead log"
@@ -117,6 +125,10 @@ class Mixed(ensemble.Ensemble):
             entry.append(line)
         if entry:
             yield "\n".join(entry)
+
+    def victims_of_shutdown_race(self):
+        logs = {m: pathlib.Path(m.log).read_text(errors="replace") for m in self.of("apache") if os.path.exists(m.log)}
+        return [m for m, log in logs.items() if SHUTDOWN_RACE.search(log) and not TRUE_GAP.search(log)]
 
     def complaints(self, calm=False):
         """Returns the problems in the logs of Apache's members since mark(). If calm is true, no member was killed, so that other warnings,
@@ -222,12 +234,39 @@ class MixedCase(harness.Case):
 
     AUTH = ("interop:secret", "other:secret")
 
+    def __init__(self, name="runTest"):
+        super().__init__(name)
+        self.started = []
+        if name.startswith("test"):
+            test = getattr(self, name)
+            setattr(self, name, functools.wraps(test)(lambda: self.despite_races(test)))
+
     def setUp(self):
         need_apache()
+
+    def despite_races(self, test):
+        """Runs the test, and repeats it once if Apache's log shows LEARNER_RACE or SHUTDOWN_RACE. The second result counts as it is."""
+        failure = None
+        try:
+            test()
+        except Exception as e:
+            failure = e
+        victims = [m for ens in self.started for m in ens.victims_of_shutdown_race()]
+        if victims or isinstance(failure, LearnerRace):
+            print("# %s: Apache ZooKeeper has hit its own race in %s; the test is repeated once"
+                  % (self.id(), "shutdown()" if victims else "revalidateSession()"), flush=True)
+            for m in victims:
+                m.kill()
+            self.doCleanups()
+            self.setUp()
+            test()
+        elif failure:
+            raise failure
 
     def mixed(self, word, first=None, options=None, properties=()):
         """Starts an ensemble with the sid `first` as its leader. `properties` are further ones of the JVMs."""
         ens = Mixed(word, options, properties)
+        self.started.append(ens)
         self.addCleanup(ens.close)
         if first:
             ens.start_led_by(ens[first])
