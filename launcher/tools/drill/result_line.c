@@ -70,7 +70,8 @@ json_t *routine_line_new(const struct sampler *o, const struct routine *routine,
     json_t *line =
         OBJECT(drill_routine_line, (routine, bytes_text(&text)), (sessions, routine_total(routine, RULE_SESSIONS)),
                (ephemerals, routine_total(routine, RULE_EPHEMERALS)), (watches, routine_total(routine, RULE_WATCH)),
-               (notes, make_notes(o, idle)), (idle, idle), (relearned, is_relearned));
+               (notes, make_notes(o, idle)), (idle, idle));
+    if (is_relearned) FIELD_SET(line, drill_routine_line, relearned, true);
     bytes_free(&idleness);
     bytes_free(&text);
     return line;
