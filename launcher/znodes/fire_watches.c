@@ -7,6 +7,7 @@
 #include "base/text/typed.h"
 #include "base/xalloc.h"
 #include "client/zk.h"
+#include "launcher/znodes/sequences.h"
 #include "os/clock.h"
 
 #define CHILD_NAME "pseudo-cluster-event"
@@ -51,6 +52,32 @@ static void create_and_delete_child(struct change *c)
     bytes_free(&acl);
 }
 
+static void change_unless_persistent(void *change, const struct zk_reply *child)
+{
+    if (child->err != 0 || child->stat.ephemeral_owner != 0) create_and_delete_child(change);
+}
+
+/* A child uses up a sequence number, and the readers of a log can wait for that number. One sequential child stands for
+ * all. */
+static void change_children(void *change, const struct zk_reply *list)
+{
+    struct change *c = change;
+    int32_t counter = sequence_of_stat(list->stat.cversion, list->stat.num_children);
+    const struct vector names = list->err == 0 ? list->names : VECTOR_EMPTY;
+    struct cursor at = vector_elements(names);
+    for (int32_t i = 0; i < names.count; i++) {
+        struct slice name;
+        jute_get_string(&at, &name);
+        if (!sequence_is_in_name(name, counter)) continue;
+
+        char *child = xasprintf("%s/%.*s", c->path[1] ? c->path : "", SLICE_ARG(name));
+        zk_exists(c->zk, child, NULL, change_unless_persistent, c);
+        free(child);
+        return;
+    }
+    create_and_delete_child(c);
+}
+
 /* One write fires the watches of all sessions. */
 static uint64_t key_of_change(const struct usage_item *watch)
 {
@@ -70,7 +97,7 @@ void watches_fire(struct usage_list *watches, const char *connect, struct tls_co
         *c = (struct change){zk, (const char *)watch->text.p, false};
         map_put(&index, key_of_change(watch), c);
         if (watch->type == WATCH_KIND_CHILD)
-            create_and_delete_child(c++);
+            zk_children(zk, (const char *)watch->text.p, NULL, change_children, c++);
         else
             zk_get(zk, (const char *)watch->text.p, NULL, write_same_data, c++);
     }

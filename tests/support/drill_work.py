@@ -12,6 +12,9 @@ usage: drill_work.py KIND
   twice            registers in its first two sessions
   hesitates        registers 2 s after its first session has expired, with a single attempt
   creates-once     exits if its persistent znode exists
+  exits-late       exits 6 s after its session has expired
+  polls            sets a watch on /config once, and then polls that znode
+  follows-log      watches the children of /log and /members, and creates the file `broken` at a change of /log, and `changed` at one of /members
   counter          answers each HTTP request at $PORT with the next number of a counter
   repeats-numbers  does the same, but resets the counter when its session has expired"""
 import contextlib
@@ -128,6 +131,35 @@ def hesitates():
 
 def creates_once():
     connect().create("/settings")
+
+
+def exits_late():
+    zk = connect()
+    expiry_of(zk).wait()
+    time.sleep(6)
+    os._exit(1)
+
+
+def polls():
+    zk = connect()
+    zk.ensure_path("/config")
+    zk.exists("/config", print)
+    repeat(lambda: zk.get("/config"), threading.Event())
+
+
+def follows_log():
+    zk = connect()
+    zk.create("/log/entry-", sequence=True, makepath=True)
+    zk.create("/members/m-", sequence=True, ephemeral=True, makepath=True)
+
+    def follow(path, file):
+        def on_event(event):
+            if event.type == "CHILD":
+                pathlib.Path(os.environ["TMPDIR"], file).touch()
+            zk.retry(zk.get_children, path, on_event)
+        zk.get_children(path, on_event)
+    follow("/log", "broken")
+    follow("/members", "changed")
 
 
 def counter(zk=None):

@@ -126,7 +126,9 @@ static bool judge_one(struct judging *j, size_t at, struct service_evidence *e, 
     struct service_facts facts = service_evidence_of(e, service);
     facts.awaits_for = awaits_for;
     facts.check = one->check.state;
-    const struct service_verdict v = service_judge(&facts, &one->watch);
+    struct service_verdict v = service_judge(&facts, &one->watch);
+    if (v.finding == FINDING_CHECK_FAILED && v.fault && v.fault->at_us < j->wait->struck_us) v.fault = NULL;
+
     if (v.finding == FINDING_CHECKING)
         service_check_poll(&one->check, &j->ensemble->cluster, FIELD(service, status_service, id), v.check_until_us);
     else if (v.finding != FINDING_PASSED && v.finding != FINDING_CHECK_FAILED)

@@ -8,6 +8,7 @@
 struct services_wait {
     const json_t *ids;    /* of the services to judge; NULL: all */
     int64_t until_us;     /* replaces the time that a session gets; 0: it does not */
+    int64_t struck_us;    /* of a fault without an event, or 0; a failed check then names no earlier fault */
     bool only_exits;      /* the test has failed already, so the verdict waits for nothing */
     bool ends;            /* the services are ended afterwards */
     bool closes_sessions; /* with `ends`: so are their sessions, because another test may use the ensemble */

@@ -306,7 +306,7 @@ static void fire_watches(struct loss *l)
     struct strike *s = l->strike;
     watches_trigger(s->testbed, &l->watches);
     if (l->watches.n == 0)
-        s->omitted = xstrdup("the watched znodes refuse a write");
+        s->omitted = xstrdup("the watched znodes refuse a write, or it would use up a sequence number");
     else
         s->story = xasprintf("Writes that changed no data fired %zu of the watches.", l->watches.n);
 }

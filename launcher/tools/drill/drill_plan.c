@@ -174,8 +174,8 @@ static void add_trials(json_t *plan, const struct drill_fault *f, const struct d
     }
 
     size_t n_left = json_object_size(names) - n_added;
-    char *left = xasprintf("%zu more trial%s omitted, because a fault has at most %d. Use --skip to reach them", n_left,
-                           n_left == 1 ? " was" : "s were", TRIALS_MOST);
+    char *left = xasprintf("%zu more trial%s omitted, because a fault has at most %d. To run them, --skip earlier ones",
+                           n_left, n_left == 1 ? " was" : "s were", TRIALS_MOST);
     if (n_left) json_array_append_new(plan, OBJECT(planned_trial, (trial, f->name), (omitted, left)));
     free(left);
     json_decref(names);

@@ -26,6 +26,7 @@ struct lane {
     struct sampler sampler;
     struct routine routine;             /* the last calm seconds of the open testbed */
     const struct drill_fault *previous; /* the last fault on the open testbed, or NULL */
+    int64_t checked_us;                 /* the end of the check after that fault, or 0 */
     struct bytes earlier;               /* the names of all trials on it, each before a comma */
     bool has_started;                   /* the service has started once */
     struct calm_run calm;               /* the last run without a fault */
@@ -99,7 +100,7 @@ static char *close_lane(struct lane *l, bool has_failed)
 /* Starts the servers that the fault has left down, and learns the routine for the next fault. */
 static void recover(struct lane *l, const struct drill_fault *fault, struct trial_judgement *j)
 {
-    testbed_report_step("%s: waiting until all is calm", fault->title);
+    testbed_report_step("%s: learning the routine for the next fault", fault->title);
     if (fault->needs_hostnames && !testbed_run(&l->testbed, "heal")) return;
     json_t *end = cluster_handle_status(&l->testbed.ensemble);
     const struct cluster_status status = cluster_status_in(end);
@@ -192,8 +193,11 @@ static bool try_fault(struct lane *l, const struct drill_trial *trial)
 
     const struct drill_fault *previous = l->previous;
     char *earlier = xstrdup(bytes_text(&l->earlier));
-    if (strike.story) l->previous = fault;
-    if (strike.story) bytes_printf(&l->earlier, "%s,", trial->name);
+    if (strike.story) {
+        l->previous = fault;
+        l->checked_us = j.checked_us;
+        bytes_printf(&l->earlier, "%s,", trial->name);
+    }
     if (j.kind != JUDGED_BACK) testbed_check_servers(&l->testbed, NULL);
 
     /* A failure leaves the service in an unknown state, so the next fault gets a fresh one. */
@@ -226,6 +230,21 @@ static bool try_fault(struct lane *l, const struct drill_trial *trial)
     return is_repeated;
 }
 
+/* Usually the next fault finds an exit soon after a check. Call this before the lane ends a process, which would hide
+ * that exit. Returns false after testbed_fail(). */
+static bool watch_after_last_check(struct lane *l)
+{
+    struct trial_judgement late = {0};
+    if (l->previous && l->checked_us && !l->testbed.problem)
+        trial_watch_exits(&l->sampler, l->checked_us + ROUTINE_US, &late);
+    if (late.kind == JUDGED_EXITED)
+        testbed_fail(&l->testbed, EXIT_FAILED,
+                     xasprintf("shortly after it had passed %s, %s", l->previous->name, late.message));
+
+    trial_judgement_free(&late);
+    return !l->testbed.problem;
+}
+
 /* Tries a fault on an ensemble that grants the session timeouts of Apache ZooKeeper's default tick. */
 static void try_with_real_timeout(struct lane *l, const struct drill_trial *trial)
 {
@@ -236,7 +255,7 @@ static void try_with_real_timeout(struct lane *l, const struct drill_trial *tria
     setting_map_set(settings, "maxSessionTimeout", "40000", ORIGIN_OPTION, NULL);
 
     if (try_fault(l, trial)) try_fault(l, trial);
-    free(close_lane(l, l->testbed.problem != NULL));
+    free(close_lane(l, !watch_after_last_check(l)));
     if (l->testbed.problem) return; /* an ensemble that has not started has freed the settings */
     setting_map_free(settings);
     *settings = usual;
@@ -259,6 +278,8 @@ void lane_run(void *options)
         if (!worker_receive(name, sizeof name)) break;
 
         const struct drill_trial trial = drill_trial_named(name);
+        if (trial.fault->strikes == STRIKES_PROCESS && !watch_after_last_check(&l)) break;
+
         o->within_ms = trial.fault->doubles_within ? 2 * within_ms : within_ms;
         if (trial.fault->needs_real_timeout && is_shortened)
             try_with_real_timeout(&l, &trial);
@@ -266,7 +287,7 @@ void lane_run(void *options)
             try_fault(&l, &trial);
     }
 
-    if (l.testbed.problem) testbed_check_servers(&l.testbed, NULL);
+    if (!watch_after_last_check(&l)) testbed_check_servers(&l.testbed, NULL);
     free(close_lane(&l, l.testbed.problem != NULL));
     if (l.testbed.problem)
         worker_report(OBJECT(drill_private_line, (problem, l.testbed.problem), (exit, l.testbed.exit)));

@@ -35,6 +35,7 @@ struct testbed {
     char *folders;         /* it contains each $TMPDIR, and $PSEUDO_CLUSTER_SHARED */
     struct worker setup;   /* the guard of --setup, which can leave processes running */
     int64_t start_took_us; /* until all instances were ready */
+    int64_t fired_us;      /* the last writes that fired watches, or 0; no event records them */
 
     /* Why the lane cannot continue. */
     int exit;

@@ -52,7 +52,8 @@ static void take_verdict(struct testbed *testbed, int64_t until_us, struct trial
     json_t *ids = json_array();
     for (int instance = 1; instance <= testbed->options->instances; instance++)
         json_array_append_new(ids, json_integer(testbed->instances[instance].id));
-    const struct services_wait wait = {.ids = ids, .until_us = until_us, .only_exits = !until_us};
+    const struct services_wait wait = {
+        .ids = ids, .until_us = until_us, .struck_us = testbed->fired_us, .only_exits = !until_us};
     struct service_results results = services_wait(&testbed->ensemble, &wait);
     json_decref(ids);
     if (results.n == 0) testbed_fail(testbed, EXIT_NO_ENSEMBLE, xstrdup("the ensemble has stopped"));
@@ -308,10 +309,16 @@ struct trial_judgement trial_judge(struct sampler *s, const struct drill_fault *
 
     if (s->hung_us > w.began_us) take_hang(s, before, &j);
     if (j.kind != JUDGED_ROUTINE) j.differences.n = 0;
+    j.checked_us = w.checked_us;
     j.waited_us = clock_us() - w.began_us;
     j.back_us = w.present_us ? w.present_us - w.began_us : j.waited_us;
     take_age(s->testbed, &j);
     return j;
+}
+
+void trial_watch_exits(struct sampler *s, int64_t until_us, struct trial_judgement *j)
+{
+    while (s->at_us < until_us && look(s, j)) continue;
 }
 
 /* --- without a fault --- */

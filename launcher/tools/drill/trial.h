@@ -23,6 +23,7 @@ struct trial_judgement {
     struct routine_differences differences; /* the certain ones; they borrow from both routines */
     int64_t back_us;                        /* from the end of the fault until the routine was back */
     int64_t waited_us;                      /* from the end of the fault until the judgement */
+    int64_t checked_us;                     /* the end of the check, or 0 */
     int64_t age_us;                         /* of the instance that has exited, or else of the oldest one */
 };
 
@@ -38,6 +39,9 @@ void trial_await_start(struct sampler *s, int64_t age_us, struct routine *routin
 
 /* Waits after a fault until the service has survived or failed. The caller calls trial_judgement_free(). */
 struct trial_judgement trial_judge(struct sampler *s, const struct drill_fault *fault, const struct routine *before);
+
+/* Watches the instances until this time. An exit is stored in *j. */
+void trial_watch_exits(struct sampler *s, int64_t until_us, struct trial_judgement *j);
 
 /* The record of a run without a fault. Zero-initialised is valid and empty. */
 struct calm_run {

@@ -86,6 +86,8 @@ void watches_trigger(struct testbed *t, struct usage_list *watches)
     char *why = NULL;
     if (request_mark_set(t->ensemble.cluster.dir, EVENTS_MARK, &why) != 0) testbed_fail(t, EXIT_NO_ENSEMBLE, why);
 
+    t->fired_us = clock_us();
+
     /* `new-addresses` changes the connect string. */
     json_t *status = cluster_handle_status(&t->ensemble);
     if (status) watches_fire(watches, cluster_status_in(status).connect, cluster_tls(&t->ensemble.cluster));
@@ -93,7 +95,8 @@ void watches_trigger(struct testbed *t, struct usage_list *watches)
 }
 
 /* Returns the patterns of the watches that need not return, as the keys of a new object. */
-static json_t *find_unread(const struct sampler *s, const struct usage_list *fired, int64_t lost)
+static json_t *find_unread(const struct sampler *s, const struct usage_list *fired, int64_t lost,
+                           const struct routine *routine)
 {
     struct map touched = {0};
     find_touched(&touched, s, EVENTS_MARK);
@@ -104,6 +107,10 @@ static json_t *find_unread(const struct sampler *s, const struct usage_list *fir
         struct bytes pattern = {0};
         path_words_put(&pattern, watch->text);
         bool is_read = watch->session == lost || map_get(&touched, key_of(watch->session, watch->text));
+
+        /* A service that polls the znode reads it without an event, and sees each change without a watch. */
+        int32_t poll_op = watch->type == WATCH_KIND_CHILD ? OP_GET_CHILDREN : OP_GET_DATA;
+        is_read &= !routine_has_regular(routine, poll_op, bytes_text(&pattern));
         if (!is_read) json_object_set_new_nocheck(unread, bytes_text(&pattern), json_true());
 
         /* The routine needs only one watch for all paths that differ in their digits. */
@@ -126,7 +133,7 @@ void watches_await_reads(const struct sampler *s, const struct usage_list *fired
     do {
         poll(NULL, 0, POLL_MS);
         json_decref(unread);
-        unread = find_unread(s, fired, lost);
+        unread = find_unread(s, fired, lost, routine);
     } while (json_object_size(unread) > 0 && clock_us() < until_us);
 
     for (void *at = json_object_iter(unread); at; at = json_object_iter_next(unread, at))

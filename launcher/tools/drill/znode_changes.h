@@ -8,11 +8,12 @@
  * caller calls usage_list_free(). */
 struct usage_list watches_to_fire(const struct sampler *s, const char *pattern);
 
-/* Fires these watches, and removes those whose znodes refuse the write. */
+/* Fires these watches, and removes those that watches_fire() omits. */
 void watches_trigger(struct testbed *t, struct usage_list *watches);
 
 /* Waits for the reads that follow the events. The routine then expects only the watches whose paths were read, because
- * a cache can set its watch again much later. lost: a session whose read was lost, or 0. */
+ * a cache can set its watch again much later. It expects none whose path the service polls. lost: a session whose read
+ * was lost, or 0. */
 void watches_await_reads(const struct sampler *s, const struct usage_list *fired, int64_t lost,
                          struct routine *routine);
 

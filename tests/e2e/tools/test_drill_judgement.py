@@ -113,6 +113,19 @@ class Judgement(Case):
         for lines in (late_znode, late_session):
             self.assertEqual((lines["routine"]["ephemerals"], lines["session-expired"]["differences"][0]["found"]), (1, 0))
 
+    def test_an_exit_soon_after_the_last_check_fails(self) -> None:
+        for lines in self.side_by_side(lambda: self.drill("session-expired", "--check", "true", *service("exits-late"), code=1),
+                                       lambda: self.drill("session-expired,quick-restart", "--check", "true", *service("exits-late"), code=1)):
+            self.assertIn("exited with 1", lines["end"].get("error") or lines["session-expired"]["summary"])
+
+    def test_a_change_spares_a_log_and_a_poller_and_names_no_earlier_fault(self) -> None:
+        log, poller, members = self.side_by_side(
+            lambda: self.drill("znode-changes", "--check", '! test -e "$TMPDIR/broken"', *service("follows-log")),
+            lambda: self.drill("znode-changes", *service("polls")),
+            lambda: self.drill("leader-dies,znode-changes", "--check", '! test -e "$TMPDIR/changed"', *service("follows-log"), code=1))
+        self.assertEqual([lines["znode-changes"]["result"] for lines in (log, poller, members)], ["survived", "survived", "failed"])
+        self.assertNotIn("kill", members["znode-changes"]["summary"])
+
     def test_the_explanation_fits_the_failure(self) -> None:
         degraded = "pseudo-cluster assert serving = 3 || { echo first; echo degraded; exit 7; }"
         # The first process is the oldest at its judgement, so the run without a fault is long enough for the second one.
