@@ -120,13 +120,13 @@ class OldLeaderOfOurs(OldApacheLeader):
 class Kills(LoadCase):
     """Kills and restarts every member in turn under a load."""
 
-    def kills(self, word, first, rounds=1):
+    def kills(self, word, first):
         ens = self.mixed(word, first)
         self.assert_all_serve(ens, first)
         ens.marks.clear()  # the last check reads the whole logs
         root = self.root(ens[1])
         writers = self.writers(ens, root, 3)
-        for m in ens.members * rounds:
+        for m in ens.members:
             self.wait_progress(writers, "before %s is killed" % m)
             m.kill()
             self.wait_progress(writers, "without %s" % m)

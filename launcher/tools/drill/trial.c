@@ -181,7 +181,6 @@ struct waiting {
     int64_t began_us;
     int64_t settled_us; /* the last moment at which a session or a restart was pending */
     int64_t present_us; /* the first look since which the last sample has had no difference; 0 if it has one */
-    int64_t checked_us; /* the end of the check, or 0 */
 };
 
 /* Compares the last seconds with the earlier routine, and stores the result in *j. */
@@ -256,14 +255,14 @@ static bool judge_look(struct sampler *s, const struct drill_fault *fault, struc
     }
 
     /* The check comes first, because it can make the service restore what it needs only on demand. */
-    if (options->service.spec.check && !w->checked_us) {
+    if (options->service.spec.check && !j->checked_us) {
         testbed_report_step("%s: waiting for the check", fault->title);
         run_check(s, j);
-        w->checked_us = clock_us();
+        j->checked_us = clock_us();
         return j->differences.n == 0 || j->message || s->testbed->problem;
     }
 
-    int64_t until_us = later(w->settled_us + (options->within_ms * US_PER_MS), w->checked_us + ROUTINE_US);
+    int64_t until_us = later(w->settled_us + (options->within_ms * US_PER_MS), j->checked_us + ROUTINE_US);
     if (has_young_surplus(&j->differences)) until_us += ROUTINE_US;
     if (j->differences.n > 0 && s->at_us < until_us) {
         const struct routine_item *item = j->differences.all[0].item;
@@ -273,7 +272,7 @@ static bool judge_look(struct sampler *s, const struct drill_fault *fault, struc
     }
 
     testbed_report_step("%s: waiting for the verdict", fault->title);
-    take_verdict(s->testbed, w->checked_us ? 0 : later(until_us, clock_us() + VERDICT_LEAST_US), j);
+    take_verdict(s->testbed, j->checked_us ? 0 : later(until_us, clock_us() + VERDICT_LEAST_US), j);
     keep_certain(&j->differences);
     if (!j->message && j->differences.n > 0) j->kind = JUDGED_ROUTINE;
     return true;
@@ -309,7 +308,6 @@ struct trial_judgement trial_judge(struct sampler *s, const struct drill_fault *
 
     if (s->hung_us > w.began_us) take_hang(s, before, &j);
     if (j.kind != JUDGED_ROUTINE) j.differences.n = 0;
-    j.checked_us = w.checked_us;
     j.waited_us = clock_us() - w.began_us;
     j.back_us = w.present_us ? w.present_us - w.began_us : j.waited_us;
     take_age(s->testbed, &j);

@@ -95,12 +95,12 @@ void watches_trigger(struct testbed *t, struct usage_list *watches)
 }
 
 /* Returns the patterns of the watches that need not return, as the keys of a new object. */
-static json_t *find_unread(const struct sampler *s, const struct usage_list *fired, int64_t lost,
-                           const struct routine *routine)
+static json_t *find_excused(const struct sampler *s, const struct usage_list *fired, int64_t lost,
+                            const struct routine *routine)
 {
     struct map touched = {0};
     find_touched(&touched, s, EVENTS_MARK);
-    json_t *unread = json_object(), *renewed = json_object();
+    json_t *excused = json_object(), *renewed = json_object();
     usage_each(watch, fired) {
         if (watch->type != WATCH_KIND_DATA && watch->type != WATCH_KIND_CHILD) continue; /* it has stayed */
 
@@ -110,33 +110,33 @@ static json_t *find_unread(const struct sampler *s, const struct usage_list *fir
 
         /* A service that polls the znode reads it without an event, and sees each change without a watch. */
         int32_t poll_op = watch->type == WATCH_KIND_CHILD ? OP_GET_CHILDREN : OP_GET_DATA;
-        is_read &= !routine_has_regular(routine, poll_op, bytes_text(&pattern));
-        if (!is_read) json_object_set_new_nocheck(unread, bytes_text(&pattern), json_true());
+        bool must_return = is_read && !routine_has_regular(routine, poll_op, bytes_text(&pattern));
+        if (!must_return) json_object_set_new_nocheck(excused, bytes_text(&pattern), json_true());
 
         /* The routine needs only one watch for all paths that differ in their digits. */
-        if (is_read && strcmp(bytes_text(&pattern), (const char *)watch->text.p) != 0)
+        if (must_return && strcmp(bytes_text(&pattern), (const char *)watch->text.p) != 0)
             json_object_set_new_nocheck(renewed, bytes_text(&pattern), json_true());
         bytes_free(&pattern);
     }
 
     for (void *at = json_object_iter(renewed); at; at = json_object_iter_next(renewed, at))
-        json_object_del(unread, json_object_iter_key(at));
+        json_object_del(excused, json_object_iter_key(at));
     json_decref(renewed);
     map_free(&touched);
-    return unread;
+    return excused;
 }
 
 void watches_await_reads(const struct sampler *s, const struct usage_list *fired, int64_t lost, struct routine *routine)
 {
-    json_t *unread = NULL;
+    json_t *excused = NULL;
     int64_t until_us = clock_us() + ROUTINE_US;
     do {
         poll(NULL, 0, POLL_MS);
-        json_decref(unread);
-        unread = find_unread(s, fired, lost, routine);
-    } while (json_object_size(unread) > 0 && clock_us() < until_us);
+        json_decref(excused);
+        excused = find_excused(s, fired, lost, routine);
+    } while (json_object_size(excused) > 0 && clock_us() < until_us);
 
-    for (void *at = json_object_iter(unread); at; at = json_object_iter_next(unread, at))
+    for (void *at = json_object_iter(excused); at; at = json_object_iter_next(excused, at))
         routine_forget_watch(routine, json_object_iter_key(at));
-    json_decref(unread);
+    json_decref(excused);
 }
