@@ -57,8 +57,8 @@ static void change_unless_persistent(void *change, const struct zk_reply *child)
     if (child->err != 0 || child->stat.ephemeral_owner != 0) create_and_delete_child(change);
 }
 
-/* A child uses up a sequence number, and the readers of a log can wait for that number. One sequential child stands for
- * all. */
+/* A child uses up a sequence number, and the readers of a log can wait for that number. Only the first sequential child
+ * is checked. */
 static void change_children(void *change, const struct zk_reply *list)
 {
     struct change *c = change;

@@ -245,7 +245,7 @@ class MixedCase(harness.Case):
         need_apache()
 
     def despite_races(self, test):
-        """Runs the test, and repeats it once if Apache's log shows LEARNER_RACE or SHUTDOWN_RACE. The second result counts as it is."""
+        """Runs the test, and repeats it once if Apache's log shows LEARNER_RACE or SHUTDOWN_RACE. There is no third attempt."""
         failure = None
         try:
             test()

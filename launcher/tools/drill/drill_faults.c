@@ -19,7 +19,7 @@
 enum {
     WITHOUT_SESSION_US = 5 * US_PER_S, /* the duration of a long fault if no session can expire */
     BEYOND_TIMEOUT_US = 1 * US_PER_S,  /* a session has expired at this time after its timeout */
-    GIVING_UP_US = 2 * US_PER_S,       /* for a client to give up its session before an outage ends */
+    GIVING_UP_US = 2 * US_PER_S,       /* for a client to abandon its session before an outage ends */
     TAKEOVER_US = 4 * US_PER_S,        /* after an expiry, for a successor to begin before the fault ends */
     HANDOVER_WITHIN_US = 4 * US_PER_S,
     REQUEST_WITHIN_US = 8 * US_PER_S,
@@ -306,7 +306,7 @@ static void fire_watches(struct loss *l)
     struct strike *s = l->strike;
     watches_trigger(s->testbed, &l->watches);
     if (l->watches.n == 0)
-        s->omitted = xstrdup("the watched znodes refuse a write, or it would use up a sequence number");
+        s->omitted = xstrdup("the watched znodes refuse a write, or a write would use up a sequence number");
     else
         s->story = xasprintf("Writes that changed no data fired %zu of the watches.", l->watches.n);
 }
@@ -449,7 +449,7 @@ static void cut_instance(struct strike *s)
         return;
     }
 
-    /* That fault also cuts the looks at Apache ZooKeeper, so the expiry is checked afterwards. A server rounds a
+    /* The cut also blocks the queries to Apache ZooKeeper, so the expiry is checked afterwards. A server rounds a
      * timeout up to its tick, which is at most half as long. */
     struct expiry e = expiry_begin(s);
     bool is_hidden = cuts_all && s->sampler->has_other_servers && e.n > 0;

@@ -24,7 +24,7 @@ enum {
     LEADS_BY_SEQUENCE = 1
 };
 
-/* What one session or instance has contributed to an item in one sample. */
+/* The contribution of one session or instance to an item in one sample. */
 struct sighting {
     enum routine_rule rule;
     uint64_t id;
@@ -440,7 +440,7 @@ bool routine_has_traffic(const struct routine *r)
 bool routine_has_work(const struct routine *r)
 {
     for (const struct routine_item *item = r->items; item < r->items + r->n; item++) {
-        /* Curator watches /zookeeper/config by itself. */
+        /* Curator always watches /zookeeper/config. */
         bool is_own_watch = item->rule == RULE_WATCH && !path_is_within(slice_str(item->key), SLICE_OF("/zookeeper"));
         if (is_own_watch || item->rule == RULE_EPHEMERALS) return true;
     }

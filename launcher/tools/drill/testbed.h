@@ -55,7 +55,7 @@ int testbed_instance_of(const struct testbed *t, int64_t id);
 /* Records the first problem, and takes ownership of its text. Returns false. */
 bool testbed_fail(struct testbed *t, int exit, char *problem);
 
-/* Reports a server that has crashed. That problem replaces an earlier one, which it has probably caused. status: NULL
+/* Reports a server that has crashed. The crash replaces an earlier problem as its probable cause. status: NULL
  * to request it. */
 void testbed_check_servers(struct testbed *t, const struct cluster_status *status);
 

@@ -4,7 +4,7 @@
 
 #include "launcher/tools/drill/drill_faults.h"
 
-/* What a fault has done to the service. Zero-initialised means that it has survived. */
+/* The effect of a fault on the service. Zero-initialised means that it has survived. */
 struct trial_judgement {
     enum {
         JUDGED_BACK,
