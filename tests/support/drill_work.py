@@ -172,6 +172,7 @@ def counter(zk=None):
             self.send_response(200)
             self.end_headers()
             self.wfile.write(b"%d\n" % number)
+    socketserver.ThreadingTCPServer.allow_reuse_address = True
     socketserver.ThreadingTCPServer(("127.0.0.1", int(os.environ["PORT"])), Handler).serve_forever()
 
 
