@@ -17,6 +17,7 @@ enum { POLL_MS = 50, SESSION_MS = 10000, WRITES_WITHIN_US = 30 * US_PER_S };
 struct change {
     struct zk *zk;
     const char *path;
+    int32_t n_unchecked; /* sequential children that are not known to be ephemeral or deleted */
     bool is_applied;
 };
 
@@ -52,18 +53,22 @@ static void create_and_delete_child(struct change *c)
     bytes_free(&acl);
 }
 
-static void change_unless_persistent(void *change, const struct zk_reply *child)
+static void check_child(void *change, const struct zk_reply *child)
 {
-    if (child->err != 0 || child->stat.ephemeral_owner != 0) create_and_delete_child(change);
+    struct change *c = change;
+    bool is_transient = child->err == 0 ? child->stat.ephemeral_owner != 0 : child->err == ZK_NO_NODE;
+    if (is_transient && --c->n_unchecked == 0) create_and_delete_child(c);
 }
 
-/* A child uses up a sequence number, and the readers of a log can wait for that number. Only the first sequential child
- * is checked. */
+/* A child uses up a sequence number, and the readers of a log can wait for that number. So the parent is written only
+ * if it is known to have no persistent sequential child. */
 static void change_children(void *change, const struct zk_reply *list)
 {
     struct change *c = change;
+    if (list->err != 0) return;
+
     int32_t counter = sequence_of_stat(list->stat.cversion, list->stat.num_children);
-    const struct vector names = list->err == 0 ? list->names : VECTOR_EMPTY;
+    const struct vector names = list->names;
     struct cursor at = vector_elements(names);
     for (int32_t i = 0; i < names.count; i++) {
         struct slice name;
@@ -71,11 +76,11 @@ static void change_children(void *change, const struct zk_reply *list)
         if (!sequence_is_in_name(name, counter)) continue;
 
         char *child = xasprintf("%s/%.*s", c->path[1] ? c->path : "", SLICE_ARG(name));
-        zk_exists(c->zk, child, NULL, change_unless_persistent, c);
+        c->n_unchecked++;
+        zk_exists(c->zk, child, NULL, check_child, c);
         free(child);
-        return;
     }
-    create_and_delete_child(c);
+    if (c->n_unchecked == 0) create_and_delete_child(c);
 }
 
 /* One write fires the watches of all sessions. */
@@ -94,7 +99,7 @@ void watches_fire(struct usage_list *watches, const char *connect, struct tls_co
     struct map index = {0};
     usage_each(watch, watches) {
         if (!zk || map_get(&index, key_of_change(watch))) continue;
-        *c = (struct change){zk, (const char *)watch->text.p, false};
+        *c = (struct change){.zk = zk, .path = (const char *)watch->text.p};
         map_put(&index, key_of_change(watch), c);
         if (watch->type == WATCH_KIND_CHILD)
             zk_children(zk, (const char *)watch->text.p, NULL, change_children, c++);

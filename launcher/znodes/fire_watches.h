@@ -8,7 +8,7 @@ struct tls_context;
 
 /* Opens a session of the launcher. For a watch on children, it creates and deletes a child in one multi. For any other
  * watch, it writes the same data, which increments their version. Removes the watches whose writes have failed, and
- * those on parents of persistent sequential children, whose numbers would get a gap. tls may be NULL. */
+ * those on parents that may have persistent sequential children, whose numbers would get a gap. tls may be NULL. */
 void watches_fire(struct usage_list *watches, const char *connect, struct tls_context *tls);
 
 #endif
