@@ -12,9 +12,11 @@ usage: drill_work.py KIND
   twice            registers in its first two sessions
   hesitates        registers 2 s after its first session has expired, with a single attempt
   creates-once     exits if its persistent znode exists
-  exits-late       exits 6 s after its session has expired
-  polls            sets a watch on /config once, and then polls that znode
-  follows-log      watches the children of /log and /members, and creates the file `broken` at a change of /log, and `changed` at one of /members
+  exits-late       exits 6 s after its session has expired, with the status in $STATUS or else 1
+  polls            sets a watch on /config once, and then polls that znode with `exists` every 3 s
+  polls-another    polls /shards/1, and reads /shards/2 without a watch after its first event
+  follows-jobs     changes the children of /jobs often, and does not repeat a lost read of them
+  follows-log      watches the children of four logs and of /members. A change creates the file `broken` for a log, and `changed` for /members
   counter          answers each HTTP request at $PORT with the next number of a counter
   repeats-numbers  does the same, but resets the counter when its session has expired"""
 import contextlib
@@ -29,7 +31,7 @@ import time
 
 from kazoo.client import KazooClient, KazooState
 from kazoo.exceptions import KazooException
-from kazoo.security import make_digest_acl
+from kazoo.security import make_acl, make_digest_acl
 
 
 def connect(**more):
@@ -44,8 +46,8 @@ def expiry_of(zk):
     return lost
 
 
-def repeat(request, until):
-    while not until.wait(0.2):
+def repeat(request, until, pause=0.2):
+    while not until.wait(pause):
         with contextlib.suppress(KazooException):
             request()
 
@@ -137,19 +139,51 @@ def exits_late():
     zk = connect()
     expiry_of(zk).wait()
     time.sleep(6)
-    os._exit(1)
+    os._exit(int(os.environ.get("STATUS", "1")))
 
 
 def polls():
     zk = connect()
     zk.ensure_path("/config")
     zk.exists("/config", print)
-    repeat(lambda: zk.get("/config"), threading.Event())
+    repeat(lambda: zk.exists("/config"), threading.Event(), pause=3)
+
+
+def polls_another():
+    zk = connect()
+    zk.ensure_path("/shards/1")
+    zk.ensure_path("/shards/2")
+    zk.get("/shards/2", lambda event: zk.get("/shards/2"))
+    repeat(lambda: zk.get("/shards/1"), threading.Event())
+
+
+def follows_jobs():
+    zk = connect()
+    zk.ensure_path("/jobs")
+    zk.ensure_path("/beat")
+
+    def on_event(event):
+        if event.type == "CHILD":
+            zk.get_children("/jobs", on_event)
+
+    def work():
+        zk.set("/beat", b"")
+        zk.create("/jobs/job")
+        zk.delete("/jobs/job")
+    zk.get_children("/jobs", on_event)
+    repeat(work, threading.Event(), pause=0.5)
 
 
 def follows_log():
-    zk = connect()
+    zk = connect(auth_data=[("digest", "app:pw")])
+    private = make_digest_acl("app", "pw", all=True)
     zk.create("/log/entry-", sequence=True, makepath=True)
+    zk.create("/private")
+    zk.create("/private/entry-", sequence=True, acl=[private])
+    zk.create("/unlisted", acl=[private, make_acl("world", "anyone", create=True, delete=True)])
+    zk.create("/unlisted/entry-", sequence=True)
+    for number in range(21):
+        zk.create("/mixed/entry-", sequence=True, ephemeral=number != 10, makepath=True)
     zk.create("/members/m-", sequence=True, ephemeral=True, makepath=True)
 
     def follow(path, file):
@@ -158,7 +192,8 @@ def follows_log():
                 pathlib.Path(os.environ["TMPDIR"], file).touch()
             zk.retry(zk.get_children, path, on_event)
         zk.get_children(path, on_event)
-    follow("/log", "broken")
+    for log in ("/log", "/private", "/unlisted", "/mixed"):
+        follow(log, "broken")
     follow("/members", "changed")
 
 

@@ -44,7 +44,8 @@ struct drill_routine_line {
 struct drill_result_line {
     const char *fault, *trial, *result, *summary;
     int64_t instance, took_us, back_us;
-    json_t *dropped; /* struct drill_difference */
+    json_t *dropped;         /* struct drill_difference */
+    int64_t untried_watches; /* only if there are any */
 
     /* Only after a failure. */
     const char *headline, *evidence, *remedy, *before, *after, *again, *kept;
@@ -62,7 +63,7 @@ struct drill_private_line {
     const char *waiting; /* the step that the lane has begun */
     json_t *plan;        /* the trials for its routine */
     bool replaces_plan;  /* that routine is more complete than the first one */
-    bool is_idle;        /* the lane waits for the name of its next trial, TRIAL_NAME_SIZE bytes */
+    bool is_idle;        /* the lane waits for a struct lane_order */
     const char *keeps;   /* a folder that --keep keeps */
     const char *problem; /* why the lane has stopped, with `exit`; "" if it has printed the reason */
     int64_t exit;

@@ -168,7 +168,6 @@ struct loss {
     int64_t session;               /* 0: any of the service */
     int64_t opened_after_us;       /* the fault spares the sessions that are older; 0: none */
     void (*cause)(struct loss *l); /* it is called once when the fault is armed, and makes the request come; or NULL */
-    struct usage_list watches;     /* for that function */
 };
 
 /* The first event of the command shows that the supervisor has armed the servers. */
@@ -304,43 +303,40 @@ static const char *lacks_watch(const struct sampler *o)
 static void fire_watches(struct loss *l)
 {
     struct strike *s = l->strike;
-    watches_trigger(s->testbed, &l->watches);
-    if (l->watches.n == 0)
+    s->n_spared = watches_trigger(s->testbed, &s->fired);
+    if (s->fired.n == 0)
         s->omitted = xstrdup("the watched znodes refuse a write, or a write would use up a sequence number");
     else
-        s->story = xasprintf("Writes that changed no data fired %zu of the watches.", l->watches.n);
+        s->story = xasprintf("Writes that changed no data fired %zu of the watches.", s->fired.n);
 }
 
 static void change_znodes(struct strike *s)
 {
-    struct loss l = {s, .watches = watches_to_fire(s->sampler, NULL)};
-    fire_watches(&l);
-    watches_await_reads(s->sampler, &l.watches, 0, s->routine);
-    usage_list_free(&l.watches);
+    s->fired = watches_to_fire(s->sampler, NULL);
+    fire_watches(&(struct loss){.strike = s});
+    watches_await_reads(s->sampler, &s->fired, 0, s->routine);
 }
 
 static void lose_read(struct strike *s)
 {
     const char *pattern = s->trial->aim;
-    struct loss l = {s, REQUEST_WITHIN_US, .cause = fire_watches, .watches = watches_to_fire(s->sampler, pattern)};
-    if (l.watches.n == 0) {
+    s->fired = watches_to_fire(s->sampler, pattern);
+    if (s->fired.n == 0) {
         s->omitted = xstrdup("the service has no such watch that a write can fire without harm");
         return;
     }
 
     /* All watchers read at once, so several servers would each lose a read. */
     char *reads = xasprintf("get %s\nexists %s\nlist %s", pattern, pattern, pattern);
-    l.kinds = reads;
-    l.session = l.watches.items[0].session;
-    if (lose(&l) && !s->omitted) {
+    struct loss l = {s, REQUEST_WITHIN_US, reads, .session = s->fired.items[0].session, .cause = fire_watches};
+    if (lose(&l)) {
         json_decref(testbed_request(s->testbed, "drop-clients --session 0x%" PRIx64, (uint64_t)l.session));
-        watches_await_reads(s->sampler, &l.watches, l.session, s->routine);
+        watches_await_reads(s->sampler, &s->fired, l.session, s->routine);
         s->instance = sampler_instance_of(s->sampler, l.session);
         add_story(s, xasprintf("The connection broke before the server executed the next read of %s.", pattern), 0);
     } else if (!s->omitted) {
         s->omitted = xstrdup("the service has not read the path within 8 s after the event");
     }
-    usage_list_free(&l.watches);
     free(reads);
 }
 
@@ -590,8 +586,8 @@ const struct drill_fault drill_faults[DRILL_FAULTS] = {
      .remedy = "Use the other servers if one name does not resolve. `Connect` of go-zookeeper 1.0.4 fails instead, so "
                "it needs a HostProvider of your own.",
      .needs_hostnames = true},
-    {"znode-changes", "znode changes", "each watch on a persistent znode fires, although no data change",
-     STRIKES_SERVERS, change_znodes,
+    {"znode-changes", "znode changes", "watches on persistent znodes fire, although no data change", STRIKES_SERVERS,
+     change_znodes,
      .remedy = "A watch fires only once, and the data can be the same. Set it again with the read after each event.",
      .find_obstacle = lacks_watch},
     {"read-lost", "read lost", "a watch fires and the next read is lost, once for each watched path", STRIKES_SERVERS,
@@ -638,4 +634,11 @@ void drill_fault_inject(struct strike *s)
         s->omitted = xstrdup(obstacle);
     else
         s->trial->fault->inject(s);
+}
+
+void drill_fault_revoke_omission(struct strike *s)
+{
+    add_story(s, xasprintf("The fault was not tried completely: %s.", s->omitted), 0);
+    free(s->omitted);
+    s->omitted = NULL;
 }

@@ -24,9 +24,11 @@ struct strike {
     int instance; /* the one that the fault strikes, or 0 */
 
     /* The results. */
-    bool has_killed; /* the instance had no chance to close its sessions */
-    char *story;     /* a sentence about what has happened, or NULL if nothing has; the caller frees it */
-    char *omitted;   /* why the fault was not tried completely, or NULL; the caller frees it */
+    bool has_killed;         /* the instance had no chance to close its sessions */
+    char *story;             /* a sentence about what has happened, or NULL if nothing has; the caller frees it */
+    char *omitted;           /* why the fault was not tried completely, or NULL; the caller frees it */
+    struct usage_list fired; /* the watches that the fault has fired; the caller frees it */
+    size_t n_spared;         /* the watches that the fault has selected, but could not fire */
 };
 
 struct drill_fault {
@@ -65,5 +67,7 @@ extern const struct drill_fault drill_faults[DRILL_FAULTS];
 
 /* Chooses the instance, and injects the fault of s->trial. */
 void drill_fault_inject(struct strike *s);
+/* Moves the reason of an omission into the story, because the service has failed meanwhile. */
+void drill_fault_revoke_omission(struct strike *s);
 
 #endif

@@ -8,8 +8,8 @@
 #include "launcher/cluster/running.h"
 #include "launcher/system/exits.h"
 #include "launcher/testing/services/service_block.h"
-#include "launcher/tools/drill/drill_plan.h"
 #include "launcher/tools/drill/result_line.h"
+#include "launcher/tools/drill/znode_changes.h"
 #include "os/clock.h"
 
 enum {
@@ -26,7 +26,7 @@ struct lane {
     struct sampler sampler;
     struct routine routine;             /* the last calm seconds of the open testbed */
     const struct drill_fault *previous; /* the last fault on the open testbed, or NULL */
-    int64_t checked_us;                 /* the end of the check after that fault, or 0 */
+    int64_t watch_until_us;             /* no process is ended before this time, which follows the last check */
     struct bytes earlier;               /* the names of all trials on it, each before a comma */
     bool has_started;                   /* the service has started once */
     struct calm_run calm;               /* the last run without a fault */
@@ -91,11 +91,17 @@ static char *close_lane(struct lane *l, bool has_failed)
 {
     sampler_clear(&l->sampler);
     l->previous = NULL;
+    l->watch_until_us = 0;
     bytes_clear(&l->earlier);
     return testbed_close(&l->testbed, has_failed);
 }
 
 /* --- one fault --- */
+
+static void restart_after_gap(struct sampler *s)
+{
+    if (clock_us() - s->at_us > GAP_MOST_US) sampler_restart(s);
+}
 
 /* Starts the servers that the fault has left down, and learns the routine for the next fault. */
 static void recover(struct lane *l, const struct drill_fault *fault, struct trial_judgement *j)
@@ -109,7 +115,7 @@ static void recover(struct lane *l, const struct drill_fault *fault, struct tria
     json_decref(end);
 
     if (is_one_down && !testbed_run(&l->testbed, "start down")) return;
-    if (clock_us() - l->sampler.at_us > GAP_MOST_US) sampler_restart(&l->sampler);
+    restart_after_gap(&l->sampler);
     trial_await_calm(&l->sampler, RECOVERY_PATIENCE_US, &l->routine, j);
 }
 
@@ -169,8 +175,31 @@ static bool confirm(struct lane *l, struct trial_record *record, struct trial_ju
     return start_age_us && !l->testbed.problem;
 }
 
+/* Judges the service after a strike. Usually the next trial finds an exit that follows the check. */
+static struct trial_judgement judge(struct lane *l, struct strike *strike, bool is_last)
+{
+    const struct drill_fault *fault = strike->trial->fault;
+    struct trial_judgement j = {0};
+    if (!strike->omitted) j = trial_judge(&l->sampler, fault, strike->routine);
+    if (j.kind == JUDGED_ROUTINE && watches_excuse_polled(&l->sampler, &strike->fired, strike->routine)) {
+        trial_judgement_free(&j);
+        j = trial_judge(&l->sampler, fault, strike->routine);
+    }
+
+    if (j.checked_us) l->watch_until_us = j.checked_us + ROUTINE_US;
+    if (j.kind == JUDGED_BACK && (strike->omitted || (is_last && j.checked_us))) {
+        restart_after_gap(&l->sampler);
+        trial_watch_exits(&l->sampler, l->watch_until_us, &j);
+    }
+    bool is_disturbed = strike->omitted && strike->story;
+    if (!l->testbed.problem && !is_disturbed && j.kind == JUDGED_BACK) recover(l, fault, &j);
+
+    if (strike->omitted && j.kind != JUDGED_BACK && j.kind != JUDGED_FINISHED) drill_fault_revoke_omission(strike);
+    return j;
+}
+
 /* Returns true if the fault has no result, because it has struck before the service had finished its start. */
-static bool try_fault(struct lane *l, const struct drill_trial *trial)
+static bool try_fault(struct lane *l, const struct drill_trial *trial, bool is_last)
 {
     const struct drill_fault *fault = trial->fault;
     if (!l->testbed.is_open && !open_lane(l)) return false;
@@ -187,15 +216,13 @@ static bool try_fault(struct lane *l, const struct drill_trial *trial)
     drill_fault_inject(&strike);
 
     struct trial_judgement j = {0};
-    if (!l->testbed.problem && !strike.omitted) j = trial_judge(&l->sampler, fault, &before);
+    if (!l->testbed.problem) j = judge(l, &strike, is_last);
     bool is_disturbed = strike.omitted && strike.story;
-    if (!l->testbed.problem && !is_disturbed && j.kind == JUDGED_BACK) recover(l, fault, &j);
 
     const struct drill_fault *previous = l->previous;
     char *earlier = xstrdup(bytes_text(&l->earlier));
     if (strike.story) {
         l->previous = fault;
-        l->checked_us = j.checked_us;
         bytes_printf(&l->earlier, "%s,", trial->name);
     }
     if (j.kind != JUDGED_BACK) testbed_check_servers(&l->testbed, NULL);
@@ -225,24 +252,10 @@ static bool try_fault(struct lane *l, const struct drill_trial *trial)
     free(earlier);
     free(strike.story);
     free(strike.omitted);
+    usage_list_free(&strike.fired);
     trial_judgement_free(&j);
     routine_free(&before);
     return is_repeated;
-}
-
-/* Usually the next fault finds an exit soon after a check. Call this before the lane ends a process, which would hide
- * that exit. Returns false after testbed_fail(). */
-static bool watch_after_last_check(struct lane *l)
-{
-    struct trial_judgement late = {0};
-    if (l->previous && l->checked_us && !l->testbed.problem)
-        trial_watch_exits(&l->sampler, l->checked_us + ROUTINE_US, &late);
-    if (late.kind == JUDGED_EXITED)
-        testbed_fail(&l->testbed, EXIT_FAILED,
-                     xasprintf("shortly after it had passed %s, %s", l->previous->name, late.message));
-
-    trial_judgement_free(&late);
-    return !l->testbed.problem;
 }
 
 /* Tries a fault on an ensemble that grants the session timeouts of Apache ZooKeeper's default tick. */
@@ -254,8 +267,8 @@ static void try_with_real_timeout(struct lane *l, const struct drill_trial *tria
     setting_map_merge(settings, &usual);
     setting_map_set(settings, "maxSessionTimeout", "40000", ORIGIN_OPTION, NULL);
 
-    if (try_fault(l, trial)) try_fault(l, trial);
-    free(close_lane(l, !watch_after_last_check(l)));
+    if (try_fault(l, trial, true)) try_fault(l, trial, true);
+    free(close_lane(l, l->testbed.problem != NULL));
     if (l->testbed.problem) return; /* an ensemble that has not started has freed the settings */
     setting_map_free(settings);
     *settings = usual;
@@ -273,21 +286,19 @@ void lane_run(void *options)
     bool is_shortened = o->has_short_tick && (l.sampler.is_shortened || may_be_shortened);
     const long within_ms = o->within_ms;
     while (!l.testbed.problem) {
-        char name[TRIAL_NAME_SIZE];
+        struct lane_order order;
         worker_report(OBJECT(drill_private_line, (is_idle, true)));
-        if (!worker_receive(name, sizeof name)) break;
+        if (!worker_receive(&order, sizeof order)) break;
 
-        const struct drill_trial trial = drill_trial_named(name);
-        if (trial.fault->strikes == STRIKES_PROCESS && !watch_after_last_check(&l)) break;
-
+        const struct drill_trial trial = drill_trial_named(order.trial);
         o->within_ms = trial.fault->doubles_within ? 2 * within_ms : within_ms;
         if (trial.fault->needs_real_timeout && is_shortened)
             try_with_real_timeout(&l, &trial);
-        else if (try_fault(&l, &trial))
-            try_fault(&l, &trial);
+        else if (try_fault(&l, &trial, order.is_last))
+            try_fault(&l, &trial, order.is_last);
     }
 
-    if (!watch_after_last_check(&l)) testbed_check_servers(&l.testbed, NULL);
+    if (l.testbed.problem) testbed_check_servers(&l.testbed, NULL);
     free(close_lane(&l, l.testbed.problem != NULL));
     if (l.testbed.problem)
         worker_report(OBJECT(drill_private_line, (problem, l.testbed.problem), (exit, l.testbed.exit)));

@@ -2,7 +2,13 @@
 #ifndef LAUNCHER_LANE_H
 #define LAUNCHER_LANE_H
 
-#include "launcher/tools/drill/drill.h"
+#include "launcher/tools/drill/drill_plan.h"
+
+/* The answer to a lane that is idle. */
+struct lane_order {
+    char trial[TRIAL_NAME_SIZE];
+    bool is_last; /* no further trial is sure to watch the present processes of the service */
+};
 
 /* The function of a worker. It requests one fault after the other, and reports the lines of drill.h. options: a struct
  * drill_options. */

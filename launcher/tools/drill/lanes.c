@@ -33,9 +33,13 @@ static void assign(struct lanes *lanes, const struct worker *lane)
         return;
     }
 
-    char name[TRIAL_NAME_SIZE] = "";
-    snprintf(name, sizeof name, "%s", FIELD(json_array_get(output->plan, lanes->next++), planned_trial, trial));
-    worker_send(lane, name, sizeof name);
+    struct lane_order order = {0};
+    const json_t *planned = json_array_get(output->plan, lanes->next++);
+    const json_t *next = json_array_get(output->plan, lanes->next);
+    snprintf(order.trial, sizeof order.trial, "%s", FIELD(planned, planned_trial, trial));
+    order.is_last = lanes->options->jobs > 1 || !next || *FIELD(next, planned_trial, omitted) ||
+                    drill_trial_named(FIELD(next, planned_trial, trial)).fault->strikes == STRIKES_PROCESS;
+    worker_send(lane, &order, sizeof order);
 }
 
 static void take_line(void *arg, size_t lane, json_t *line)

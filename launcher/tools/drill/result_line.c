@@ -349,6 +349,9 @@ static void put_survival(struct bytes *b, const struct trial_record *r)
     } else {
         bytes_printf(b, "back after %.1f s", (double)r->judgement->back_us / (double)US_PER_S);
     }
+
+    size_t n = r->strike->n_spared;
+    if (n) bytes_printf(b, "; %zu %s not tried", n, n == 1 ? "watch was" : "watches were");
 }
 
 json_t *result_line_new(const struct trial_record *r)
@@ -377,6 +380,7 @@ json_t *result_line_new(const struct trial_record *r)
                (summary, bytes_text(&summary)), (instance, NULL_UNLESS(r->strike->instance, r->strike->instance)),
                (took_us, r->took_us), (back_us, NULL_UNLESS(is_back, j->back_us)),
                (dropped, list_differences(r, &r->dropped)), (kept, r->kept));
+    if (r->strike->n_spared) FIELD_SET(line, drill_result_line, untried_watches, (int64_t)r->strike->n_spared);
     if (strcmp(result, DRILL_FAILED) == 0) add_failure(line, r);
     bytes_free(&summary);
     return line;

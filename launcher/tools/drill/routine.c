@@ -388,14 +388,6 @@ void routine_forget_watch(struct routine *r, const char *pattern)
     }
 }
 
-bool routine_has_regular(const struct routine *r, int32_t op, const char *pattern)
-{
-    char *key = xasprintf("%s %s", request_op_word(op), pattern);
-    const struct routine_item *item = map_get(&r->index, id_of_item(RULE_RESULTS, slice_str(key)));
-    free(key);
-    return item && item->least > 0;
-}
-
 bool routine_item_is_expected(const struct routine_item *item)
 {
     switch (item->rule) {

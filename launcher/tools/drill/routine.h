@@ -102,8 +102,6 @@ void routine_forget_watch(struct routine *r, const char *pattern);
 bool routine_item_is_expected(const struct routine_item *item);
 /* Returns the number of expected items of a rule. */
 size_t routine_count(const struct routine *r, enum routine_rule rule);
-/* Returns true if requests of an operation of request_op() regularly succeed for this pattern. */
-bool routine_has_regular(const struct routine *r, int32_t op, const char *pattern);
 /* Returns true if each sample has a session. */
 bool routine_has_lasting_session(const struct routine *r);
 /* Returns true if the sessions together send requests regularly, even if each of them is short. */

@@ -316,7 +316,7 @@ struct trial_judgement trial_judge(struct sampler *s, const struct drill_fault *
 
 void trial_watch_exits(struct sampler *s, int64_t until_us, struct trial_judgement *j)
 {
-    while (s->at_us < until_us && look(s, j)) continue;
+    while (look(s, j) && s->at_us < until_us) continue;
 }
 
 /* --- without a fault --- */

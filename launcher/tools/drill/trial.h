@@ -40,7 +40,7 @@ void trial_await_start(struct sampler *s, int64_t age_us, struct routine *routin
 /* Waits after a fault until the service has survived or failed. The caller calls trial_judgement_free(). */
 struct trial_judgement trial_judge(struct sampler *s, const struct drill_fault *fault, const struct routine *before);
 
-/* Watches the instances until this time. An exit is stored in *j. */
+/* Watches the instances until this time, and at least for one look. An exit is stored in *j. */
 void trial_watch_exits(struct sampler *s, int64_t until_us, struct trial_judgement *j);
 
 /* The record of a run without a fault. Zero-initialised is valid and empty. */

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text/typed.h"
 #include "control/request_trace.h"
 #include "launcher/cluster/cluster_status.h"
 #include "launcher/znodes/fire_watches.h"
@@ -20,8 +21,19 @@ static uint64_t key_of(int64_t session, struct slice path)
     return hash_bytes(hash_u64((uint64_t)session), path.p, (size_t)path.len);
 }
 
-/* Adds key_of(session, path) for each read since a mark, and key_of(0, path) for each request that has changed a znode
- * or relies on its version. Returns false if some of the latter may be missing. */
+/* A read of the children has another key than a read of the data, and so has its watch. */
+static uint64_t key_of_read(int64_t session, struct slice path, bool is_of_children)
+{
+    return key_of(session, path) + 1 + is_of_children;
+}
+
+static uint64_t key_of_watch(const struct usage_item *watch)
+{
+    return key_of_read(watch->session, watch->text, watch->type == WATCH_KIND_CHILD);
+}
+
+/* Adds key_of() and key_of_read() for each read since a mark, and key_of(0, path) for each request that has changed a
+ * znode or relies on its version. Returns false if some of the latter may be missing. */
 static bool find_touched(struct map *touched, const struct sampler *s, const char *mark)
 {
     struct request_counts counts;
@@ -37,6 +49,8 @@ static bool find_touched(struct map *touched, const struct sampler *s, const cha
             bool writes = part.type == OP_SET_DATA || part.type == OP_DELETE || part.type == OP_CHECK;
             bool reads = part.type == OP_GET_DATA || part.type == OP_EXISTS || part.type == OP_GET_CHILDREN;
             if (writes || reads) map_put(touched, key_of(reads ? counter->session : 0, part.path), touched);
+            if (reads)
+                map_put(touched, key_of_read(counter->session, part.path, part.type == OP_GET_CHILDREN), touched);
             if (writes && (counter->flags & USAGE_SHORTENED)) is_complete = false;
         }
     }
@@ -81,22 +95,27 @@ struct usage_list watches_to_fire(const struct sampler *s, const char *pattern)
     return chosen;
 }
 
-void watches_trigger(struct testbed *t, struct usage_list *watches)
+static void mark_events(struct testbed *t)
 {
     char *why = NULL;
     if (request_mark_set(t->ensemble.cluster.dir, EVENTS_MARK, &why) != 0) testbed_fail(t, EXIT_NO_ENSEMBLE, why);
+}
 
+size_t watches_trigger(struct testbed *t, struct usage_list *watches)
+{
+    size_t n_selected = watches->n;
+    mark_events(t);
     t->fired_us = clock_us();
 
     /* `new-addresses` changes the connect string. */
     json_t *status = cluster_handle_status(&t->ensemble);
     if (status) watches_fire(watches, cluster_status_in(status).connect, cluster_tls(&t->ensemble.cluster));
     json_decref(status);
+    return n_selected - watches->n;
 }
 
 /* Returns the patterns of the watches that need not return, as the keys of a new object. */
-static json_t *find_excused(const struct sampler *s, const struct usage_list *fired, int64_t lost,
-                            const struct routine *routine)
+static json_t *find_excused(const struct sampler *s, const struct usage_list *fired, int64_t lost)
 {
     struct map touched = {0};
     find_touched(&touched, s, EVENTS_MARK);
@@ -106,11 +125,7 @@ static json_t *find_excused(const struct sampler *s, const struct usage_list *fi
 
         struct bytes pattern = {0};
         path_words_put(&pattern, watch->text);
-        bool is_read = watch->session == lost || map_get(&touched, key_of(watch->session, watch->text));
-
-        /* A service that polls the znode reads it without an event, and sees each change without a watch. */
-        int32_t poll_op = watch->type == WATCH_KIND_CHILD ? OP_GET_CHILDREN : OP_GET_DATA;
-        bool must_return = is_read && !routine_has_regular(routine, poll_op, bytes_text(&pattern));
+        bool must_return = watch->session == lost || map_get(&touched, key_of(watch->session, watch->text));
         if (!must_return) json_object_set_new_nocheck(excused, bytes_text(&pattern), json_true());
 
         /* The routine needs only one watch for all paths that differ in their digits. */
@@ -133,10 +148,46 @@ void watches_await_reads(const struct sampler *s, const struct usage_list *fired
     do {
         poll(NULL, 0, POLL_MS);
         json_decref(excused);
-        excused = find_excused(s, fired, lost, routine);
+        excused = find_excused(s, fired, lost);
     } while (json_object_size(excused) > 0 && clock_us() < until_us);
 
     for (void *at = json_object_iter(excused); at; at = json_object_iter_next(excused, at))
         routine_forget_watch(routine, json_object_iter_key(at));
     json_decref(excused);
+}
+
+bool watches_excuse_polled(const struct sampler *s, const struct usage_list *fired, struct routine *routine)
+{
+    struct map present = {0}, touched = {0};
+    usage_each(watch, &s->watches) map_put(&present, key_of_watch(watch), &present);
+    bool lacks_one = false;
+    usage_each(watch, fired) lacks_one |= !map_get(&present, key_of_watch(watch));
+    if (lacks_one) {
+        mark_events(s->testbed);
+        poll(NULL, 0, ROUTINE_US / US_PER_MS);
+        find_touched(&touched, s, EVENTS_MARK);
+    }
+
+    /* A pattern is true if each of its missing watches is polled. */
+    json_t *patterns = json_object();
+    usage_each(watch, fired) {
+        if (map_get(&present, key_of_watch(watch))) continue;
+        struct bytes pattern = {0};
+        path_words_put(&pattern, watch->text);
+        bool are_polled =
+            map_get(&touched, key_of_watch(watch)) && !json_is_false(json_object_get(patterns, bytes_text(&pattern)));
+        json_object_set_new_nocheck(patterns, bytes_text(&pattern), json_boolean(are_polled));
+        bytes_free(&pattern);
+    }
+
+    bool has_excused = false;
+    for (void *at = json_object_iter(patterns); at; at = json_object_iter_next(patterns, at)) {
+        if (json_is_false(json_object_iter_value(at))) continue;
+        routine_forget_watch(routine, json_object_iter_key(at));
+        has_excused = true;
+    }
+    json_decref(patterns);
+    map_free(&touched);
+    map_free(&present);
+    return has_excused;
 }

@@ -8,13 +8,16 @@
  * caller calls usage_list_free(). */
 struct usage_list watches_to_fire(const struct sampler *s, const char *pattern);
 
-/* Fires these watches, and removes those that watches_fire() omits. */
-void watches_trigger(struct testbed *t, struct usage_list *watches);
+/* Fires these watches, and removes those that watches_fire() omits. Returns their number. */
+size_t watches_trigger(struct testbed *t, struct usage_list *watches);
 
 /* Waits for the reads that follow the events. The routine then expects only the watches whose paths were read, because
- * a cache can set its watch again much later. It expects none whose path the service polls. lost: a session whose read
- * was lost, or 0. */
+ * a cache can set its watch again much later. lost: a session whose read was lost, or 0. */
 void watches_await_reads(const struct sampler *s, const struct usage_list *fired, int64_t lost,
                          struct routine *routine);
+
+/* Call this after a judgement. A session that still reads a path without having its watch polls it, and sees each
+ * change. Waits for such reads. Returns true if the routine then expects fewer watches. */
+bool watches_excuse_polled(const struct sampler *s, const struct usage_list *fired, struct routine *routine);
 
 #endif

@@ -1,4 +1,5 @@
 """Tests how `drill` makes a service work, how it judges the results, and what it reports."""
+import functools
 import json
 import os
 import pathlib
@@ -113,10 +114,27 @@ class Judgement(Case):
         for lines in (late_znode, late_session):
             self.assertEqual((lines["routine"]["ephemerals"], lines["session-expired"]["differences"][0]["found"]), (1, 0))
 
-    def test_an_exit_soon_after_the_last_check_fails(self) -> None:
-        for lines in self.side_by_side(lambda: self.drill("session-expired", "--check", "true", *service("exits-late"), code=1),
-                                       lambda: self.drill("session-expired,quick-restart", "--check", "true", *service("exits-late"), code=1)):
-            self.assertIn("exited with 1", lines["end"].get("error") or lines["session-expired"]["summary"])
+    def test_an_exit_soon_after_the_check_is_a_result_of_a_trial(self) -> None:
+        last, before_restart, before_omitted = self.side_by_side(*(
+            functools.partial(self.drill, "session-expired" + more, "--check", "true", *service("exits-late"), code=1) for more in ("", ",quick-restart", ",read-lost")))
+        for line in (last["session-expired"], before_restart["session-expired"], before_omitted["read-lost"]):
+            self.assertEqual(line["result"], "failed")
+            self.assertIn("exited with 1", line["summary"])
+        self.assertEqual(before_restart["quick-restart"]["result"], "survived")
+        self.assertIn("--only session-expired,read-lost", before_omitted["read-lost"]["again"])
+
+    def test_an_exit_soon_after_the_check_follows_the_usual_rules(self) -> None:
+        finishes = ["--", "sh", "-c", 'STATUS=0 "$@"; touch "$TMPDIR/ended"', "sh", *service("exits-late")[1:]]
+        lazy, by_age = self.side_by_side(
+            lambda: self.drill("session-expired", "--lazy", "--check", '! test -e "$TMPDIR/ended"', *finishes, code=1),
+            lambda: self.drill("leader-dies", "--check", "true", "--", "timeout", "11", *service("watches-once")[1:], code=4))
+        self.assertIn("check", lazy["session-expired"]["summary"])
+        self.assertEqual(by_age["leader-dies"]["result"], "omitted")
+
+    def test_only_a_poll_of_its_own_path_replaces_a_watch(self) -> None:
+        shards, jobs = self.side_by_side(lambda: self.drill("znode-changes", *service("polls-another"), code=1),
+                                         lambda: self.drill("read-lost:/jobs", *service("follows-jobs"), code=1))
+        self.assertEqual([line["differences"][0]["rule"] for line in (shards["znode-changes"], jobs["read-lost"])], ["watch", "watch"])
 
     def test_a_change_spares_a_log_and_a_poller_and_names_no_earlier_fault(self) -> None:
         log, poller, members = self.side_by_side(
@@ -124,6 +142,7 @@ class Judgement(Case):
             lambda: self.drill("znode-changes", *service("polls")),
             lambda: self.drill("leader-dies,znode-changes", "--check", '! test -e "$TMPDIR/changed"', *service("follows-log"), code=1))
         self.assertEqual([lines["znode-changes"]["result"] for lines in (log, poller, members)], ["survived", "survived", "failed"])
+        self.assertEqual(log["znode-changes"]["untried_watches"], 4)
         self.assertNotIn("kill", members["znode-changes"]["summary"])
 
     def test_the_explanation_fits_the_failure(self) -> None:
