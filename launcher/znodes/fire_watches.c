@@ -17,7 +17,7 @@ enum { POLL_MS = 50, SESSION_MS = 10000, WRITES_WITHIN_US = 30 * US_PER_S };
 struct change {
     struct zk *zk;
     const char *path;
-    int32_t n_unchecked; /* sequential children that are not known to be ephemeral or deleted */
+    int32_t n_unchecked; /* sequential children that are not known to be ephemeral */
     bool is_applied;
 };
 
@@ -56,8 +56,7 @@ static void create_and_delete_child(struct change *c)
 static void check_child(void *change, const struct zk_reply *child)
 {
     struct change *c = change;
-    bool is_transient = child->err == 0 ? child->stat.ephemeral_owner != 0 : child->err == ZK_NO_NODE;
-    if (is_transient && --c->n_unchecked == 0) create_and_delete_child(c);
+    if (child->err == 0 && child->stat.ephemeral_owner != 0 && --c->n_unchecked == 0) create_and_delete_child(c);
 }
 
 /* A child uses up a sequence number, and the readers of a log can wait for that number. So the parent is written only

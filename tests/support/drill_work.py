@@ -13,8 +13,9 @@ usage: drill_work.py KIND
   hesitates        registers 2 s after its first session has expired, with a single attempt
   creates-once     exits if its persistent znode exists
   exits-late       exits 6 s after its session has expired, with the status in $STATUS or else 1
-  polls            sets a watch on /config once, and then polls that znode with `exists` every 3 s
-  polls-another    polls /shards/1, and reads /shards/2 without a watch after its first event
+  exits-checked    exits once, 2 s after the file `checks` has got its second line. It adopts an existing /worker
+  polls            sets a watch on /config/1 and /config/2 once, and then reads the first one every 3 s
+  polls-another    polls /shards/1. It reads /shards/2 without a watch after its first event, and polls only its existence
   follows-jobs     changes the children of /jobs often, and does not repeat a lost read of them
   follows-log      watches the children of four logs and of /members. A change creates the file `broken` for a log, and `changed` for /members
   counter          answers each HTTP request at $PORT with the next number of a counter
@@ -142,11 +143,24 @@ def exits_late():
     os._exit(int(os.environ.get("STATUS", "1")))
 
 
+def exits_checked():
+    zk = connect()
+    with contextlib.suppress(KazooException):
+        zk.create("/worker", ephemeral=True)
+    checks, ended = (pathlib.Path(os.environ["TMPDIR"], name) for name in ("checks", "ended"))
+    while ended.exists() or not checks.exists() or checks.read_text().count("\n") < 2:
+        time.sleep(0.05)
+    ended.touch()
+    time.sleep(2)
+    os._exit(1)
+
+
 def polls():
     zk = connect()
-    zk.ensure_path("/config")
-    zk.exists("/config", print)
-    repeat(lambda: zk.exists("/config"), threading.Event(), pause=3)
+    for path in ("/config/1", "/config/2"):
+        zk.ensure_path(path)
+        zk.exists(path, print)
+    repeat(lambda: zk.get("/config/1"), threading.Event(), pause=3)
 
 
 def polls_another():
@@ -154,7 +168,7 @@ def polls_another():
     zk.ensure_path("/shards/1")
     zk.ensure_path("/shards/2")
     zk.get("/shards/2", lambda event: zk.get("/shards/2"))
-    repeat(lambda: zk.get("/shards/1"), threading.Event())
+    repeat(lambda: (zk.get("/shards/1"), zk.exists("/shards/2")), threading.Event())
 
 
 def follows_jobs():

@@ -106,10 +106,11 @@ static void kill_first_server(struct strike *s)
     json_decref(end);
 
     /* With weights or groups, only the attempt shows whether a quorum remains. */
+    bool is_spared = may_be_spared && kill_one(s, target);
     if (may_be_spared)
-        s->story = xasprintf("zoo%s, the first server of the connect string, was killed and stayed down.", target);
-    if (!may_be_spared || !kill_one(s, target))
-        s->omitted = xasprintf("the ensemble has no quorum without zoo%s", target);
+        s->story = xasprintf("zoo%s, the first server of the connect string, was killed and %s.", target,
+                             is_spared ? "stayed down" : "started again");
+    if (!is_spared) s->omitted = xasprintf("the ensemble has no quorum without zoo%s", target);
     free(target);
 }
 

@@ -27,7 +27,7 @@ struct strike {
     bool has_killed;         /* the instance had no chance to close its sessions */
     char *story;             /* a sentence about what has happened, or NULL if nothing has; the caller frees it */
     char *omitted;           /* why the fault was not tried completely, or NULL; the caller frees it */
-    struct usage_list fired; /* the watches that the fault has fired; the caller frees it */
+    struct usage_list fired; /* the watches that have fired and must return; the caller frees it */
     size_t n_spared;         /* the watches that the fault has selected, but could not fire */
 };
 

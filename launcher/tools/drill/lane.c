@@ -181,15 +181,21 @@ static struct trial_judgement judge(struct lane *l, struct strike *strike, bool 
     const struct drill_fault *fault = strike->trial->fault;
     struct trial_judgement j = {0};
     if (!strike->omitted) j = trial_judge(&l->sampler, fault, strike->routine);
-    if (j.kind == JUDGED_ROUTINE && watches_excuse_polled(&l->sampler, &strike->fired, strike->routine)) {
-        trial_judgement_free(&j);
-        j = trial_judge(&l->sampler, fault, strike->routine);
-    }
+    if (j.kind == JUDGED_ROUTINE) watches_excuse_polled(&l->sampler, &strike->fired, &j.differences);
+    j.has_polled_watch = j.kind == JUDGED_ROUTINE && j.differences.n == 0;
+    if (j.has_polled_watch) j.kind = JUDGED_BACK;
 
     if (j.checked_us) l->watch_until_us = j.checked_us + ROUTINE_US;
     if (j.kind == JUDGED_BACK && (strike->omitted || (is_last && j.checked_us))) {
         restart_after_gap(&l->sampler);
+        int64_t restarted_us = l->sampler.restarted_us;
         trial_watch_exits(&l->sampler, l->watch_until_us, &j);
+
+        /* --restart has accepted an exit, so the new process must restore the routine. */
+        if (j.kind == JUDGED_BACK && l->sampler.restarted_us != restarted_us && !l->testbed.problem) {
+            trial_judgement_free(&j);
+            j = trial_judge(&l->sampler, fault, strike->routine);
+        }
     }
     bool is_disturbed = strike->omitted && strike->story;
     if (!l->testbed.problem && !is_disturbed && j.kind == JUDGED_BACK) recover(l, fault, &j);

@@ -344,6 +344,8 @@ static void put_survival(struct bytes *b, const struct trial_record *r)
     } else if (r->dropped.n > 0) {
         bytes_printf(b, "differs only as it does without a fault: ");
         put_difference(b, r, &r->dropped.all[0]);
+    } else if (r->judgement->has_polled_watch) {
+        bytes_printf(b, "back, except for a watch on a path that it polls");
     } else if (routine_is_empty(r->before)) {
         bytes_printf(b, "still running");
     } else {
@@ -378,7 +380,7 @@ json_t *result_line_new(const struct trial_record *r)
     json_t *line =
         OBJECT(drill_result_line, (fault, r->fault->name), (trial, r->strike->trial->name), (result, result),
                (summary, bytes_text(&summary)), (instance, NULL_UNLESS(r->strike->instance, r->strike->instance)),
-               (took_us, r->took_us), (back_us, NULL_UNLESS(is_back, j->back_us)),
+               (took_us, r->took_us), (back_us, NULL_UNLESS(is_back && !j->has_polled_watch, j->back_us)),
                (dropped, list_differences(r, &r->dropped)), (kept, r->kept));
     if (r->strike->n_spared) FIELD_SET(line, drill_result_line, untried_watches, (int64_t)r->strike->n_spared);
     if (strcmp(result, DRILL_FAILED) == 0) add_failure(line, r);

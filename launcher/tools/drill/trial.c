@@ -426,5 +426,10 @@ void trial_control(struct sampler *s, const struct routine *before, const struct
     } while (look(s, calm));
     free(behaviours);
 
-    if (spec->check && !calm->message && !s->testbed->problem) run_check(s, calm);
+    if (!spec->check || calm->message || s->testbed->problem) return;
+    run_check(s, calm);
+
+    /* The check itself can cause an exit. */
+    if (j->kind == JUDGED_EXITED && !calm->message && !s->testbed->problem)
+        trial_watch_exits(s, clock_us() + ROUTINE_US, calm);
 }

@@ -19,6 +19,7 @@ struct trial_judgement {
     char *message; /* about that instance, as service_put_verdict() words it; or NULL */
     char *output;  /* the end of the output of the process that has exited, or of the failed check; or NULL */
 
+    bool has_polled_watch; /* the routine is back, except for a watch whose path the service polls */
     struct routine after;
     struct routine_differences differences; /* the certain ones; they borrow from both routines */
     int64_t back_us;                        /* from the end of the fault until the routine was back */

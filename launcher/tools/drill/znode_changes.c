@@ -16,24 +16,20 @@
 
 enum { POLL_MS = 50 };
 
-static uint64_t key_of(int64_t session, struct slice path)
+/* op: the read of a session, or 0 */
+static uint64_t key_of(int64_t session, int32_t op, struct slice path)
 {
-    return hash_bytes(hash_u64((uint64_t)session), path.p, (size_t)path.len);
+    return hash_bytes(hash_u64(hash_u64((uint64_t)session) + (uint64_t)op), path.p, (size_t)path.len);
 }
 
-/* A read of the children has another key than a read of the data, and so has its watch. */
-static uint64_t key_of_read(int64_t session, struct slice path, bool is_of_children)
-{
-    return key_of(session, path) + 1 + is_of_children;
-}
-
+/* Returns the key of the read that shows what a watch reports. */
 static uint64_t key_of_watch(const struct usage_item *watch)
 {
-    return key_of_read(watch->session, watch->text, watch->type == WATCH_KIND_CHILD);
+    return key_of(watch->session, watch->type == WATCH_KIND_CHILD ? OP_GET_CHILDREN : OP_GET_DATA, watch->text);
 }
 
-/* Adds key_of() and key_of_read() for each read since a mark, and key_of(0, path) for each request that has changed a
- * znode or relies on its version. Returns false if some of the latter may be missing. */
+/* Adds the key of each read since a mark, and key_of(0, 0, path) for each request that has changed a znode or relies on
+ * its version. Returns false if some of the latter may be missing. */
 static bool find_touched(struct map *touched, const struct sampler *s, const char *mark)
 {
     struct request_counts counts;
@@ -48,9 +44,8 @@ static bool find_touched(struct map *touched, const struct sampler *s, const cha
         for (struct slice rest = counter->text; usage_part_next(&rest, counter->type, &part);) {
             bool writes = part.type == OP_SET_DATA || part.type == OP_DELETE || part.type == OP_CHECK;
             bool reads = part.type == OP_GET_DATA || part.type == OP_EXISTS || part.type == OP_GET_CHILDREN;
-            if (writes || reads) map_put(touched, key_of(reads ? counter->session : 0, part.path), touched);
-            if (reads)
-                map_put(touched, key_of_read(counter->session, part.path, part.type == OP_GET_CHILDREN), touched);
+            if (reads) map_put(touched, key_of(counter->session, part.type, part.path), touched);
+            if (writes) map_put(touched, key_of(0, 0, part.path), touched);
             if (writes && (counter->flags & USAGE_SHORTENED)) is_complete = false;
         }
     }
@@ -84,7 +79,7 @@ struct usage_list watches_to_fire(const struct sampler *s, const char *pattern)
         if (!(watch->flags & USAGE_ON_PERSISTENT) || path_is_within(watch->text, SLICE_OF("/zookeeper"))) continue;
 
         /* A new version of the data would break the next conditional write of the service. */
-        bool is_written = !is_complete || map_get(&touched, key_of(0, watch->text));
+        bool is_written = !is_complete || map_get(&touched, key_of(0, 0, watch->text));
         bool is_harmful = watch->type == WATCH_KIND_CHILD ? shows_children(&recursive, watch->text) : is_written;
         if (!is_harmful) usage_list_add(&chosen, *watch);
     }
@@ -114,8 +109,9 @@ size_t watches_trigger(struct testbed *t, struct usage_list *watches)
     return n_selected - watches->n;
 }
 
-/* Returns the patterns of the watches that need not return, as the keys of a new object. */
-static json_t *find_excused(const struct sampler *s, const struct usage_list *fired, int64_t lost)
+/* Returns the patterns of the watches that need not return, as the keys of a new object. Adds the others to *due. */
+static json_t *find_excused(const struct sampler *s, const struct usage_list *fired, int64_t lost,
+                            struct usage_list *due)
 {
     struct map touched = {0};
     find_touched(&touched, s, EVENTS_MARK);
@@ -125,7 +121,10 @@ static json_t *find_excused(const struct sampler *s, const struct usage_list *fi
 
         struct bytes pattern = {0};
         path_words_put(&pattern, watch->text);
-        bool must_return = watch->session == lost || map_get(&touched, key_of(watch->session, watch->text));
+        bool must_return = watch->session == lost || map_get(&touched, key_of_watch(watch));
+        if (watch->type == WATCH_KIND_DATA)
+            must_return |= map_get(&touched, key_of(watch->session, OP_EXISTS, watch->text)) != NULL;
+        if (must_return) usage_list_add(due, *watch);
         if (!must_return) json_object_set_new_nocheck(excused, bytes_text(&pattern), json_true());
 
         /* The routine needs only one watch for all paths that differ in their digits. */
@@ -141,53 +140,60 @@ static json_t *find_excused(const struct sampler *s, const struct usage_list *fi
     return excused;
 }
 
-void watches_await_reads(const struct sampler *s, const struct usage_list *fired, int64_t lost, struct routine *routine)
+void watches_await_reads(const struct sampler *s, struct usage_list *fired, int64_t lost, struct routine *routine)
 {
     json_t *excused = NULL;
+    struct usage_list due = {0};
     int64_t until_us = clock_us() + ROUTINE_US;
     do {
         poll(NULL, 0, POLL_MS);
         json_decref(excused);
-        excused = find_excused(s, fired, lost);
+        usage_list_free(&due);
+        excused = find_excused(s, fired, lost, &due);
     } while (json_object_size(excused) > 0 && clock_us() < until_us);
 
     for (void *at = json_object_iter(excused); at; at = json_object_iter_next(excused, at))
         routine_forget_watch(routine, json_object_iter_key(at));
     json_decref(excused);
+    usage_list_free(fired);
+    *fired = due;
 }
 
-bool watches_excuse_polled(const struct sampler *s, const struct usage_list *fired, struct routine *routine)
+/* Returns a new object, which has the pattern of each missing watch. Its value is true if all such watches are polled.
+ */
+static json_t *find_polled(const struct sampler *s, const struct usage_list *due)
 {
     struct map present = {0}, touched = {0};
     usage_each(watch, &s->watches) map_put(&present, key_of_watch(watch), &present);
-    bool lacks_one = false;
-    usage_each(watch, fired) lacks_one |= !map_get(&present, key_of_watch(watch));
-    if (lacks_one) {
-        mark_events(s->testbed);
-        poll(NULL, 0, ROUTINE_US / US_PER_MS);
-        find_touched(&touched, s, EVENTS_MARK);
-    }
+    mark_events(s->testbed);
+    poll(NULL, 0, ROUTINE_US / US_PER_MS);
+    find_touched(&touched, s, EVENTS_MARK);
 
-    /* A pattern is true if each of its missing watches is polled. */
-    json_t *patterns = json_object();
-    usage_each(watch, fired) {
+    json_t *polled = json_object();
+    usage_each(watch, due) {
         if (map_get(&present, key_of_watch(watch))) continue;
         struct bytes pattern = {0};
         path_words_put(&pattern, watch->text);
         bool are_polled =
-            map_get(&touched, key_of_watch(watch)) && !json_is_false(json_object_get(patterns, bytes_text(&pattern)));
-        json_object_set_new_nocheck(patterns, bytes_text(&pattern), json_boolean(are_polled));
+            map_get(&touched, key_of_watch(watch)) && !json_is_false(json_object_get(polled, bytes_text(&pattern)));
+        json_object_set_new_nocheck(polled, bytes_text(&pattern), json_boolean(are_polled));
         bytes_free(&pattern);
     }
-
-    bool has_excused = false;
-    for (void *at = json_object_iter(patterns); at; at = json_object_iter_next(patterns, at)) {
-        if (json_is_false(json_object_iter_value(at))) continue;
-        routine_forget_watch(routine, json_object_iter_key(at));
-        has_excused = true;
-    }
-    json_decref(patterns);
     map_free(&touched);
     map_free(&present);
-    return has_excused;
+    return polled;
+}
+
+void watches_excuse_polled(const struct sampler *s, const struct usage_list *due, struct routine_differences *d)
+{
+    json_t *polled = NULL;
+    size_t kept = 0;
+    for (size_t i = 0; i < d->n; i++) {
+        const struct routine_item *item = d->all[i].item;
+        bool is_watch = item->rule == RULE_WATCH || item->rule == RULE_WATCHERS;
+        if (is_watch && !polled && due->n > 0) polled = find_polled(s, due);
+        if (!is_watch || !json_is_true(json_object_get(polled, item->key))) d->all[kept++] = d->all[i];
+    }
+    d->n = kept;
+    json_decref(polled);
 }

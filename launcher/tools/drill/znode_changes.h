@@ -11,13 +11,12 @@ struct usage_list watches_to_fire(const struct sampler *s, const char *pattern);
 /* Fires these watches, and removes those that watches_fire() omits. Returns their number. */
 size_t watches_trigger(struct testbed *t, struct usage_list *watches);
 
-/* Waits for the reads that follow the events. The routine then expects only the watches whose paths were read, because
- * a cache can set its watch again much later. lost: a session whose read was lost, or 0. */
-void watches_await_reads(const struct sampler *s, const struct usage_list *fired, int64_t lost,
-                         struct routine *routine);
+/* Waits for the reads that follow the events. *fired and the routine then have only the watches whose paths were read,
+ * because a cache can set its watch again much later. lost: a session whose read was lost, or 0. */
+void watches_await_reads(const struct sampler *s, struct usage_list *fired, int64_t lost, struct routine *routine);
 
-/* Call this after a judgement. A session that still reads a path without having its watch polls it, and sees each
- * change. Waits for such reads. Returns true if the routine then expects fewer watches. */
-bool watches_excuse_polled(const struct sampler *s, const struct usage_list *fired, struct routine *routine);
+/* A session that still reads the data or the children without its watch polls them, and sees each change. Waits for
+ * such reads, and removes the differences of these watches. due: the result of watches_await_reads(). */
+void watches_excuse_polled(const struct sampler *s, const struct usage_list *due, struct routine_differences *d);
 
 #endif

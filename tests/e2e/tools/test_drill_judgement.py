@@ -131,6 +131,12 @@ class Judgement(Case):
         self.assertIn("check", lazy["session-expired"]["summary"])
         self.assertEqual(by_age["leader-dies"]["result"], "omitted")
 
+    def test_both_runs_are_watched_after_the_check_and_a_new_process_is_judged(self) -> None:
+        args = ["--check", 'echo >>"$TMPDIR/checks"', *service("exits-checked")]
+        alone, restarted = self.side_by_side(lambda: self.drill("leader-dies", *args, code=4), lambda: self.drill("leader-dies", "--restart", *args, code=1))
+        self.assertEqual(alone["leader-dies"]["result"], "omitted")
+        self.assertEqual(restarted["leader-dies"]["differences"][0]["rule"], "ephemerals")
+
     def test_only_a_poll_of_its_own_path_replaces_a_watch(self) -> None:
         shards, jobs = self.side_by_side(lambda: self.drill("znode-changes", *service("polls-another"), code=1),
                                          lambda: self.drill("read-lost:/jobs", *service("follows-jobs"), code=1))
@@ -142,6 +148,7 @@ class Judgement(Case):
             lambda: self.drill("znode-changes", *service("polls")),
             lambda: self.drill("leader-dies,znode-changes", "--check", '! test -e "$TMPDIR/changed"', *service("follows-log"), code=1))
         self.assertEqual([lines["znode-changes"]["result"] for lines in (log, poller, members)], ["survived", "survived", "failed"])
+        self.assertIsNone(poller["znode-changes"]["back_us"])
         self.assertEqual(log["znode-changes"]["untried_watches"], 4)
         self.assertNotIn("kill", members["znode-changes"]["summary"])
 
