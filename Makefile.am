@@ -1,6 +1,6 @@
 # One non-recursive build. The programs and libraries of a folder are in its local.mk.
 AM_CPPFLAGS = -MMD -MP -I$(top_srcdir)/lib -I$(top_srcdir)/server -I$(top_srcdir) $(LIBEVENT_CFLAGS) $(SQLITE_CFLAGS) $(ZLIB_CFLAGS) $(CRYPTO_CFLAGS) $(JANSSON_CFLAGS) $(YAML_CFLAGS) @FEATURE_CPPFLAGS@ $(NCURSES_CFLAGS) $(SNAPPY_CFLAGS) $(CHECK_CFLAGS)
-AM_CFLAGS = -std=gnu11 $(WARN_CFLAGS) $(PREFIX_CFLAGS) $(PIE_CFLAGS) $(SAN_CFLAGS)
+AM_CFLAGS = $(STD_CFLAGS) $(WARN_CFLAGS) $(PREFIX_CFLAGS) $(PIE_CFLAGS) $(SAN_CFLAGS)
 AM_LDFLAGS = $(PIE_LDFLAGS) $(SAN_CFLAGS)
 
 # Most of a first start is the time of the compiler. So only the code that handles each request, znode or line of a log is optimized.

@@ -85,6 +85,15 @@ AC_ARG_ENABLE([linux],
 AC_ARG_ENABLE([werror],
   [AS_HELP_STRING([--enable-werror], [treat warnings as errors (CI does)])])
 
+dnl The language is C23. Debian 12's compilers for arm64 and musl, which build the packages, accept only the name of its draft.
+AC_MSG_CHECKING([for the option of $CC that selects C23])
+former_cflags=$CFLAGS
+CFLAGS="$CFLAGS -std=gnu23"
+AC_COMPILE_IFELSE([AC_LANG_SOURCE([[int a;]])], [STD_CFLAGS=-std=gnu23], [STD_CFLAGS=-std=gnu2x])
+CFLAGS=$former_cflags
+AC_MSG_RESULT([$STD_CFLAGS])
+AC_SUBST([STD_CFLAGS])
+
 WARN_CFLAGS="-Wall -Wextra -Wshadow -Wconversion -Wno-sign-conversion -Wstrict-prototypes -Wmissing-prototypes -Wvla"
 dnl Older releases of gcc warn about a designated initializer that ends with a compound literal.
 former_cflags=$CFLAGS
@@ -262,11 +271,11 @@ m4_foreach_w([client_function], [zoo_create2_ttl zoo_set_servers_resolution_dela
 AM_CONDITIONAL([HAVE_ZOOKEEPER_C], [test "x$have_zookeeper_c" = xyes])
 
 dnl The first Python that has kazoo, else the first Python; the system's own may have it where the one in PATH has not.
-AC_ARG_VAR([PYTHON], [the Python 3.9 or later that runs the end-to-end tests])
+AC_ARG_VAR([PYTHON], [the Python 3.13 or later that runs the end-to-end tests])
 AC_CACHE_CHECK([for a Python with kazoo], [ac_cv_prog_python_kazoo], [
   ac_cv_prog_python_kazoo=no
   for python in "${PYTHON:-python3}" /usr/bin/python3; do
-    AS_IF(["$python" -c 'import sys, kazoo; sys.exit(sys.version_info < (3, 9))' 2>/dev/null], [ac_cv_prog_python_kazoo=$python; break])
+    AS_IF(["$python" -c 'import sys, kazoo; sys.exit(sys.version_info < (3, 13))' 2>/dev/null], [ac_cv_prog_python_kazoo=$python; break])
   done])
 AS_IF([test "x$PYTHON" = x],
   [AS_IF([test "x$ac_cv_prog_python_kazoo" = xno], [PYTHON=python3], [PYTHON=$ac_cv_prog_python_kazoo])])

@@ -21,12 +21,12 @@ pkglibexec_PROGRAMS = wallclock.so resolver.so
 wallclock_so_SOURCES = launcher/cluster/apache/wallclock.c launcher/cluster/apache/wallclock_connect.c launcher/cluster/network/detour.c
 wallclock_so_SOURCES += launcher/cluster/apache/wallclock_steps.c lib/control/recovery_step.c lib/control/recovery_tap.c lib/wire/peer_records.c
 wallclock_so_SOURCES += lib/wire/snap_stream.c lib/wire/record.c lib/wire/jute.c lib/base/bytes.c lib/base/xalloc.c
-wallclock_so_CFLAGS = -std=gnu11 $(WARN_CFLAGS) $(PREFIX_CFLAGS) -U_FORTIFY_SOURCE -fPIC -fvisibility=hidden -ffunction-sections -fdata-sections
+wallclock_so_CFLAGS = $(STD_CFLAGS) $(WARN_CFLAGS) $(PREFIX_CFLAGS) -U_FORTIFY_SOURCE -fPIC -fvisibility=hidden -ffunction-sections -fdata-sections
 wallclock_so_LDFLAGS = -shared -nostdlib -Wl,--gc-sections
 wallclock_so_LDADD =
 # The library that resolves the names of --hostnames in clients. It is built in the same way.
 resolver_so_SOURCES = launcher/cluster/network/resolver.c
-resolver_so_CFLAGS = -std=gnu11 $(WARN_CFLAGS) $(PREFIX_CFLAGS) -U_FORTIFY_SOURCE -fPIC
+resolver_so_CFLAGS = $(STD_CFLAGS) $(WARN_CFLAGS) $(PREFIX_CFLAGS) -U_FORTIFY_SOURCE -fPIC
 resolver_so_LDFLAGS = -shared -nostdlib
 resolver_so_LDADD =
 endif

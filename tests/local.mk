@@ -103,7 +103,7 @@ endif
 if LINUX
 TEST_HELPERS += tests/helpers/shared_folder.so
 tests_helpers_shared_folder_so_SOURCES = tests/helpers/shared_folder.c
-tests_helpers_shared_folder_so_CFLAGS = -std=gnu11 $(WARN_CFLAGS) -U_FORTIFY_SOURCE -fPIC
+tests_helpers_shared_folder_so_CFLAGS = $(STD_CFLAGS) $(WARN_CFLAGS) -U_FORTIFY_SOURCE -fPIC
 tests_helpers_shared_folder_so_LDFLAGS = -shared
 tests_helpers_shared_folder_so_LDADD = -ldl
 TEST_HELPERS += tests/helpers/unsteady_share.so

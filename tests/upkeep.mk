@@ -1,7 +1,7 @@
 # Two goals for each change:
 #   make lint      checks all new files, or only those below the paths in FILES
 #   make update    rewrites all that is generated and committed; review the diff
-LINT_CFLAGS = $(DEFS) $(DEFAULT_INCLUDES) $(filter-out -MMD -MP,$(AM_CPPFLAGS)) $(CPPFLAGS) -std=gnu11 -DCONFS_DIR=\"confs\" -DUNIT_DIR=\"unit\"
+LINT_CFLAGS = $(DEFS) $(DEFAULT_INCLUDES) $(filter-out -MMD -MP,$(AM_CPPFLAGS)) $(CPPFLAGS) -std=gnu23 -DCONFS_DIR=\"confs\" -DUNIT_DIR=\"unit\"
 lint:
 	@cd $(srcdir) && LINT_CFLAGS='$(LINT_CFLAGS)' top_builddir='$(abs_top_builddir)' $(PYTHON) tests/lint/run $(LINT_FLAGS) $(FILES)
 

@@ -31,7 +31,7 @@ class Headers(unittest.TestCase):
 
     def errors(self, sources):
         folders = ["-isystem", self.headers, "-isystem", self.headers / "mit-krb5", "-I", BUILD, "-Ilib", "-Iserver", "-I."]
-        command = ["musl-gcc", "-fsyntax-only", "-std=gnu11", "-DHAVE_CONFIG_H", "-D_DEFAULT_SOURCE", "-D_XOPEN_SOURCE=600", *ERRORS, *folders, *sources]
+        command = ["musl-gcc", "-fsyntax-only", "-std=gnu2x", "-DHAVE_CONFIG_H", "-D_DEFAULT_SOURCE", "-D_XOPEN_SOURCE=600", *ERRORS, *folders, *sources]
         done = subprocess.run(command, cwd=TOP, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
         return done.stdout if done.returncode else ""
 
