@@ -4,7 +4,9 @@ stages: [check, build, install, release]
 default:
   image: debian:bookworm
   before_script:
-    - apt-get update && apt-get install -y --no-install-recommends ca-certificates git
+    - apt-get update && apt-get install -y --no-install-recommends ca-certificates curl git
+    - curl --fail https://mise.run | sh
+    - ~/.local/bin/mise install && eval "$(~/.local/bin/mise env --shell bash)"
 
 .for-each-change:
   rules:
@@ -53,7 +55,7 @@ laptop:
     - if: $CI_PIPELINE_SOURCE == "schedule"
   parallel:
     matrix:
-      - SYSTEM: [bullseye, sid --venv, sid --clang, trixie --no-sudo]
+      - SYSTEM: [sid --venv, sid --clang, trixie --no-sudo]
   script:
     - apt-get install -y --no-install-recommends mmdebstrap
     - .ci/laptop $SYSTEM
@@ -78,7 +80,7 @@ install:
   extends: .for-each-change
   stage: install
   script:
-    - apt-get install -y --no-install-recommends cargo default-jdk-headless golang-go maven nodejs npm python3-venv
+    - apt-get install -y --no-install-recommends gcc libc6-dev
     - python3 tests/packages/libraries.py --only-packages dist pip npm go maven cargo
 
 release:
@@ -86,7 +88,6 @@ release:
   rules:
     - if: $CI_COMMIT_TAG =~ /^v/
   script:
-    - apt-get install -y --no-install-recommends curl
     - >
       curl --fail --request POST "$CI_API_V4_URL/projects/$CI_PROJECT_ID/releases" --header "JOB-TOKEN: $CI_JOB_TOKEN"
       --data "tag_name=$CI_COMMIT_TAG"

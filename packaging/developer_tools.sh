@@ -1,5 +1,6 @@
 # The part of ./bootstrap for developers: the packages and probes for the peers of the tests, the linters and `make packages`. ./bootstrap
 # reads this file only for the goals lint and packages, and for the tests if CI is set. The tables have the columns of its needs().
+# They omit the toolchains of .tool-versions, because Debian's are too old.
 # shellcheck shell=sh
 
 # The compilers for other machines and the tools of the registries, for `make packages`.
@@ -11,10 +12,6 @@ dpkg-source   dpkg-dev             -            -              -
 libtoolize    libtool              -            -              -
 tclsh         tcl                  -            -              -
 venv          python3-venv,python3-pip -        -              -
-node          nodejs               -            -              -
-npm           npm                  -            -              -
-maven         maven,default-jdk-headless -      -              -
-rust          cargo                -            -              -
 image-shell   bash-static,busybox-static -      -              -
 END
 }
@@ -24,15 +21,11 @@ peers() {
     cat <<'END'
 zookeeper     zookeeper            -            -              -
 curator       libcurator-recipes-java -         -              -
-junit5        default-jdk-headless,junit5 -     -              -
-node          nodejs               -            -              -
-go            golang-go            -            -              -
-npm           npm                  -            -              -
+junit5        junit5               -            -              -
 arm64-gcc     gcc-aarch64-linux-gnu -           -              -
 qemu          qemu-user-static     -            -              -
 zsh           zsh                  -            -              -
 fish          fish                 -            -              -
-rust          cargo                -            -              -
 junit4        junit4               -            -              -
 image-shell   bash-static,busybox-static -      -              -
 krb5kdc       krb5-admin-server,python3-kerberos -       -              -
@@ -41,7 +34,6 @@ xdist         python3-pytest-xdist -            -              -
 chromium      chromium             -            -              -
 chromium-headless-shell chromium-headless-shell - -     -
 btrfs         btrfs-progs          -            -              -
-mvn           maven                -            -              -
 sqlite-shell  sqlite3              -            -              -
 ip            iproute2             -            -              -
 packers       lz4,zstd             -            -              -
@@ -49,7 +41,6 @@ curl          curl                 -            -              -
 rsync         rsync                -            -              -
 zip           zip                  -            -              -
 unzip         unzip                -            -              -
-cmake         cmake                -            -              -
 musl-gcc      musl-tools           -            -              -
 debootstrap   debootstrap          -            -              -
 END
@@ -63,11 +54,8 @@ clang-tidy-19 clang-tidy-19        -            -              -
 shellcheck    shellcheck           -            -              -
 git           git                  -            -              -
 venv          python3-venv,python3-pip -        -              -
-npm           npm                  -            -              -
-go            golang-go            -            -              -
 testng        testng               -            -              -
-clippy        cargo,rust-clippy,rustfmt -       -              -
-junit5        default-jdk-headless,junit5 -     -              -
+junit5        junit5               -            -              -
 curator       libcurator-recipes-java -         -              -
 END
 }
@@ -80,8 +68,6 @@ has_developer_tool() {
     qemu) ! by_apt || command -v qemu-aarch64-static >/dev/null 2>&1 ;;
     dpkg-source | libtoolize | tclsh) ! by_apt || command -v "$1" >/dev/null 2>&1 ;;
     image-shell) ! by_apt || { [ -x /bin/bash-static ] && [ -f /usr/share/doc/busybox-static/copyright ]; } ;;
-    maven) command -v mvn >/dev/null 2>&1 && command -v javac >/dev/null 2>&1 ;;
-    mvn) ! by_apt || command -v mvn >/dev/null 2>&1 ;;
     sqlite-shell) ! by_apt || command -v sqlite3 >/dev/null 2>&1 ;;
     ip) ! by_apt || [ -x /sbin/ip ] ;;
     packers) ! by_apt || { command -v lz4 && command -v zstd; } >/dev/null 2>&1 ;;
@@ -90,15 +76,13 @@ has_developer_tool() {
     zookeeper) there_if_packaged /usr/share/java/zookeeper.jar ;;
     testng) there_if_packaged /usr/share/java/testng.jar ;;
     curator) there_if_packaged /usr/share/java/curator-recipes.jar ;;
-    junit5) there_if_packaged /usr/share/java/junit-platform-console-standalone.jar && { ! by_apt || command -v javac >/dev/null 2>&1; } ;;
+    junit5) there_if_packaged /usr/share/java/junit-platform-console-standalone.jar ;;
     krb5kdc) ! by_apt || { [ -x /usr/sbin/kadmin.local ] && has_python_module kerberos; } ;;
     junit4) ! by_apt || [ -f /usr/share/java/junit4.jar ] ;;
-    rust) ! by_apt || command -v cargo >/dev/null 2>&1 ;;
-    clippy) ! by_apt || { cargo clippy --version && rustfmt --version; } >/dev/null 2>&1 ;;
     clang-format-* | clang-tidy-* | shellcheck | git) ! by_apt || command -v "$1" >/dev/null 2>&1 ;;
     btrfs) ! by_apt || [ -x /sbin/mkfs.btrfs ] ;;
     debootstrap) there_if_packaged /usr/sbin/debootstrap ;;
-    go | node | npm | zsh | fish | rsync | zip | unzip | curl | cmake | musl-gcc) ! by_apt || command -v "$1" >/dev/null 2>&1 ;;
+    zsh | fish | rsync | zip | unzip | curl | musl-gcc) ! by_apt || command -v "$1" >/dev/null 2>&1 ;;
     # Ubuntu packages it only as a snap, which a test cannot control.
     chromium*) ! grep -qs '^ID=debian' /etc/os-release || command -v "$1" >/dev/null 2>&1 ;;
     *) has "$1" ;;
@@ -137,7 +121,7 @@ get_linters() {
     # ESLint has its own folder, because its parser needs an older TypeScript.
     if [ ! -d linters/eslint ] && command -v npm >/dev/null; then
         step "eslint"
-        npm install --silent --no-save --prefix linters/eslint eslint@9 @eslint/js@9 globals@17 typescript-eslint@8 typescript@5 </dev/null ||
+        npm install --silent --no-save --prefix linters/eslint eslint@10 @eslint/js@10 globals@17 typescript-eslint@8 typescript@6.0 </dev/null ||
             rm -rf linters/eslint
     fi
     if [ ! -d linters/browser/node_modules/playwright-core ] && command -v npm >/dev/null; then

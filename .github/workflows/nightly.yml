@@ -15,8 +15,9 @@ jobs:
       image: debian:bookworm
       options: --privileged # the tests create namespaces
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git clang libclang-rt-dev llvm
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl git clang libclang-rt-dev llvm
       - uses: actions/checkout@v4
+      - uses: jdx/mise-action@v3
       - run: ./bootstrap tests
       - run: .ci/nightly --minutes 60 --logs ci-logs
       - if: failure()
@@ -32,8 +33,9 @@ jobs:
       image: debian:bookworm
       options: --privileged # the tests create namespaces
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git sudo
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl git sudo
       - uses: actions/checkout@v4
+      - uses: jdx/mise-action@v3
       - run: LOGS=$PWD/ci-logs .ci/run --nightly
       - if: failure()
         uses: actions/upload-artifact@v4
@@ -45,7 +47,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        system: [bullseye, sid --venv, sid --clang, trixie --no-sudo]
+        system: [sid --venv, sid --clang, trixie --no-sudo]
     runs-on: ubuntu-latest
     timeout-minutes: 60
     container:

@@ -13,10 +13,11 @@ jobs:
       image: debian:bookworm
       options: --privileged # the tests create namespaces
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git sudo
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl git sudo
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # for `make lint`
+      - uses: jdx/mise-action@v3
       - run: LOGS=$PWD/ci-logs .ci/run
       - if: failure()
         uses: actions/upload-artifact@v4
@@ -29,7 +30,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        image: ["ubuntu:22.04", "ubuntu:latest", "fedora:latest"]
+        image: ["ubuntu:latest", "fedora:latest"]
     runs-on: ubuntu-latest
     container:
       image: ${{ matrix.image }}
@@ -54,8 +55,9 @@ jobs:
     env:
       PSEUDO_CLUSTER_CROSS: /var/cache/cross
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl git
       - uses: actions/checkout@v4
+      - uses: jdx/mise-action@v3
       - uses: actions/cache@v4
         with:
           path: /var/cache/cross
@@ -79,6 +81,7 @@ jobs:
         with:
           name: packages
           path: dist
+      - uses: jdx/mise-action@v3
       - run: python3 tests/packages/libraries.py --only-packages dist pip npm go maven cargo
 
   macos:

@@ -61,7 +61,7 @@ class Lint(unittest.TestCase):
         return failed
 
     def test_each_check_finds_a_mistake(self) -> None:
-        self.write("go/go.mod", "module example.org/same\n\ngo 1.18\n")
+        self.write("go/go.mod", "module example.org/same\n\ngo 1.27\n")
         self.write("rust/Cargo.toml", '[package]\nname = "one"\nversion = "0.1.0"\n')
         for name, text, _ in MISTAKES.values():
             self.write(name, text)

@@ -72,7 +72,7 @@ def ruff(files: list[Path]) -> str:
     sources = [file for file in files if not is_test(file)]
     found = findings(run("ruff", *command, *sources)) if sources else ""
     if tests:
-        found += findings(run("ruff", *command, "--target-version", "py39", "--select", "E4,E7,E9,F,B,FA102", "--ignore", "E402", *tests))
+        found += findings(run("ruff", *command, "--target-version", "py313", "--select", "E4,E7,E9,F,B,FA102", "--ignore", "E402", *tests))
     return found
 
 
@@ -94,7 +94,7 @@ def eslint(files: list[Path]) -> str:
 
 
 def tsc(files: list[Path]) -> str:
-    done = run("tsc", "--noEmit", "--strict", "--allowJs", "--checkJs", "--target", "es2022", "--module", "nodenext", "--pretty", "false",
+    done = run("tsc", "--noEmit", "--strict", "--allowJs", "--checkJs", "--target", "es2025", "--module", "nodenext", "--pretty", "false",
                "--typeRoots", INSTALLED / "node_modules/@types", "--types", "node", *files)
 
     # tsc also checks the older modules that these files import. Each error begins with its file, and continues in indented lines.
@@ -111,8 +111,8 @@ def rustfmt(files: list[Path]) -> str:
     found = ""
     for file in files:
         source = file.read_text(encoding="utf-8")
-        if run("rustfmt", "--edition", "2021", folder=file.parent, stdin=source).stdout != source:
-            found += f"{file}: the layout differs; run rustfmt --edition 2021 {file}\n"
+        if run("rustfmt", "--edition", "2024", folder=file.parent, stdin=source).stdout != source:
+            found += f"{file}: the layout differs; run rustfmt --edition 2024 {file}\n"
     return found
 
 
@@ -133,7 +133,7 @@ def javac(files: list[Path]) -> str:
         for folder in sorted({file.parent for file in files}):
             sourcepath = os.pathsep.join(map(str, (folder, fixture / "src", work, fixture)))
             own = [file for file in files if file.parent == folder]
-            done = run("javac", "-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC", "-Xlint:all,-path", "-Xmaxwarns", 10000, "--release", 11,
+            done = run("javac", "-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC", "-Xlint:all,-path", "-Xmaxwarns", 10000, "--release", 25,
                        "-encoding", "UTF-8", "-d", Path(work, "classes"), "-cp", classpath, "-sourcepath", sourcepath, *own)
             found += warnings_about(done, own)
     return found

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Tests the packages on an arm64 machine, which qemu emulates: three servers, the death of their leader, an isolated
 server, and the example of each README. $DIST is a folder with packages, for example of `make release-check`; without it, the test builds the
-packages. The machine consists of Debian's packages, which are downloaded once into
+packages. The machine consists of the packages of Debian 13, which are downloaded once into
 $PSEUDO_CLUSTER_CROSS (~/.cache/pseudo-cluster/cross)."""
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ PROJECT = BUILD / "cross" / "project"  # prepared with this machine's npm and Go
 CACHE = Path(os.environ.get("PSEUDO_CLUSTER_CROSS") or
              Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache", "pseudo-cluster", "cross"))
 SYSTEM = CACHE / "arm64-system"
-PACKAGES = ("coreutils", "dash", "default-jre-headless", "nodejs", "python3", "python3-kazoo", "python3-pip", "python3-pytest")
+PACKAGES = ("base-files", "coreutils", "dash", "nodejs", "openjdk-25-jre-headless", "python3", "python3-kazoo", "python3-pip", "python3-pytest")
 TOOLS = {"aarch64-linux-gnu-gcc": "gcc-aarch64-linux-gnu", "qemu-aarch64-static": "qemu-user-static", "go": "golang-go", "npm": "npm"}
 QEMU = shutil.which("qemu-aarch64-static")
 # The kernel starts ELF programs for arm64 with qemu. This applies only to the namespace of this test.
@@ -67,7 +67,8 @@ def prepare() -> None:
         sys.exit(77)
     done = Path(f"{SYSTEM}.done")
     if not done.exists() or done.read_text(encoding="utf-8") != " ".join(PACKAGES):
-        got = subprocess.run([machine.TOP + "/packaging/cross/debian", "libraries", "arm64", str(SYSTEM), *PACKAGES], check=False)
+        got = subprocess.run([machine.TOP + "/packaging/cross/debian", "libraries", "arm64", str(SYSTEM), *PACKAGES], check=False,
+                             env={**os.environ, "DEBIAN_RELEASE": "trixie"})
         if got.returncode != 0:
             print("1..0 # SKIP Debian's packages for arm64 cannot be downloaded")
             sys.exit(77)
@@ -96,7 +97,7 @@ def compile_java(project: Any) -> None:
     console, = maven.jars("junit-console-1.9.2", "org.junit.platform:junit-platform-console-standalone:1.9.2")
     shutil.copy(console, PROJECT / "console.jar")
     project.write("SurvivalTest.java", SURVIVAL_TEST)
-    project.run("javac", "--release", "11", "-d", "classes", "-cp", f"console.jar:{project.package('pseudo-cluster-[0-9]*.jar')}", "SurvivalTest.java")
+    project.run("javac", "--release", "25", "-d", "classes", "-cp", f"console.jar:{project.package('pseudo-cluster-[0-9]*.jar')}", "SurvivalTest.java")
 
 
 def compile_rust(libraries: ModuleType) -> None:

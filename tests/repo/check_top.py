@@ -8,8 +8,8 @@ from pathlib import Path
 
 TOP = Path(__file__).resolve().parents[2]
 FOLDERS = {".ci", ".github", "client", "confs", "data", "debian", "docs", "examples", "fixtures", "launcher", "lib", "packaging", "server", "tests"}
-FILES = {".clang-format", ".clang-tidy", ".editorconfig", ".gitattributes", ".gitignore", ".gitlab-ci.yml", "CHANGELOG.md", "CONTRIBUTING.md",
-         "LICENSE", "Makefile.am", "README.md", "bootstrap", "configure.ac", "package.json", "pyproject.toml", "sources.sh"}
+FILES = {".clang-format", ".clang-tidy", ".editorconfig", ".gitattributes", ".gitignore", ".gitlab-ci.yml", ".tool-versions", "CHANGELOG.md",
+         "CONTRIBUTING.md", "LICENSE", "Makefile.am", "README.md", "bootstrap", "configure.ac", "package.json", "pyproject.toml", "sources.sh"}
 # A file that is generated as a whole states that at its beginning, except for a picture.
 GENERATED = re.compile(rb"(#!.*\n)?\W*(Code generated|Generated) (by|from) ")
 PICTURES = (".png", ".svg")
