@@ -37,7 +37,7 @@ def output(*command: str) -> str:
 
 def gather(folder: Path) -> None:
     """Creates a folder with only the headers of the libraries, because the system's folder also has those of another libc."""
-    for place in ("/usr/include", "/usr/include/" + output("cc", "-dumpmachine")):
+    for place in ("/usr/include", "/usr/include/" + output("cc", "-print-multiarch")):
         for name in HEADERS:
             for path in glob.glob(f"{place}/{name}"):
                 to = folder / os.path.relpath(path, place)
