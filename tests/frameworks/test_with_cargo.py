@@ -61,7 +61,7 @@ class Cargo(user_project.Case):
         cls.write("tests/example.rs", f"{first_and_calls}{own}{shared}\nmod second {{ {first} }}\n#[test]\nfn adds_one_job() {{ {explored} }}\n")
 
     def test_service(self):
-        for name, text in zip(("tests/worker.rs", "src/bin/worker.rs"), service_example("rust", "rust")):
+        for name, text in zip(("tests/worker.rs", "src/bin/worker.rs"), service_example("rust", "rust"), strict=False):
             self.write(name, text)
         self.assertIn("ok. 1 passed", self.shell("cargo test --test worker"))
 

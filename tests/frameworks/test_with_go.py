@@ -71,7 +71,7 @@ class Go(user_project.Case):
         self.assertEqual(self.shell(f"go test -v -count=1 -vet=off {flags}").count("--- PASS"), tests)
 
     def test_service(self):
-        for name, text in zip(("main_test.go", "main.go"), service_example("go", "go")):
+        for name, text in zip(("main_test.go", "main.go"), service_example("go", "go"), strict=False):
             self.write("worker/" + name, text)
         self.assert_passes("./worker")
 

@@ -113,7 +113,7 @@ class Jvm(user_project.Case):
         recipe = re.search(r"(?s)```java\n(.*?)```", (TOP / "docs/reference/recipes.md").read_text())[1]
         self.write("src/test/java/LeakTest.java", LEAK_TEST % recipe)
 
-        for name, text in zip(("test/java/WorkerTest", "main/java/Worker"), service_example("junit5", "java")):
+        for name, text in zip(("test/java/WorkerTest", "main/java/Worker"), service_example("junit5", "java"), strict=False):
             self.write(f"src/{name}.java", text)
 
         passed = "Tests run: 2, Failures: 0, Errors: 0, Skipped: 0\n"

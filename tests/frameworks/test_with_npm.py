@@ -102,7 +102,7 @@ class Npm(user_project.Case):
     def run_forms(self, texts, suffix, command, status=1, more=""):
         """Runs the forms of each text, and returns the output. `more` follows the last text."""
         names = [f"forms{i}{suffix}" for i in range(len(texts))]
-        for name, text in zip(names, texts):
+        for name, text in zip(names, texts, strict=False):
             self.write(name, with_forms(text) + more * (name == names[-1]))
         return self.shell(" ".join([command, *names]), status)
 
@@ -113,7 +113,7 @@ class Npm(user_project.Case):
         self.assertIn("duplicated", out)
 
     def test_service(self):
-        for name, text in zip(("service.mjs", "worker.mjs"), service_example("node", "js")):
+        for name, text in zip(("service.mjs", "worker.mjs"), service_example("node", "js"), strict=False):
             self.write(name, text)
         self.assertIn("# pass 1\n", self.shell("node --test --test-reporter=tap service.mjs"))
 

@@ -60,7 +60,7 @@ class Pip(user_project.Case):
             cls.write(name, client_example("pytest", "python"))
 
     def test_service(self):
-        for name, text in zip(("test_worker.py", "worker.py"), service_example("pytest", "python")):
+        for name, text in zip(("test_worker.py", "worker.py"), service_example("pytest", "python"), strict=False):
             self.write(name, text)
         self.assertIn("1 passed in", self.shell("pytest test_worker.py"))
 

@@ -47,7 +47,7 @@ class Holes:
         log, claims = logged(member), claimed(member)
         self.ranges = []
         zxids = sorted(log)
-        for before, after in zip(zxids, zxids[1:]):
+        for before, after in zip(zxids, zxids[1:], strict=False):
             last = after - 1 if after >> 32 == before >> 32 else max((c for c in claims if c >> 32 == before >> 32), default=0)
             if last > before and any(before < c and c >> 32 == before >> 32 for c in claims):
                 self.ranges.append((before + 1, last))

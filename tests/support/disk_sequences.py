@@ -145,7 +145,7 @@ class DiskRun(Base):
         self.ask("timeline")
         terms = [e for e in events_of(self.folder) if e["kind"] == "serving" and e["state"] == "leading" and self.began_us < e["t"] < before_us]
         lacked: set[str] = set()
-        for term, end_us in zip(terms, [*(successor["t"] for successor in terms[1:]), before_us]):
+        for term, end_us in zip(terms, [*(successor["t"] for successor in terms[1:]), before_us], strict=False):
             if not any(term["t"] < read_us < end_us for read_us in self.reads_us):
                 lacked |= next((writes[term["server"]] for at_us, writes in self.looks if at_us > term["t"]), set())
         return lacked

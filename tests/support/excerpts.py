@@ -54,7 +54,7 @@ def tails(logs, rng):
 
 def with_holes(logs, rng):
     cuts = [sorted(rng.randint(0, len(log)) for _ in range(2)) for log in logs]
-    return [log[:begin] + log[end:] for log, (begin, end) in zip(logs, cuts)]
+    return [log[:begin] + log[end:] for log, (begin, end) in zip(logs, cuts, strict=False)]
 
 
 def one_file(logs, rng):
@@ -72,7 +72,7 @@ def concatenated(logs, rng):
 def without_level(logs, rng):
     """Each log loses one level, or none."""
     levels = [rng.choice(("INFO", "WARN", "ERROR", None)) for _ in logs]
-    return [[entry for entry in log if not level or level not in entry[:200]] for log, level in zip(logs, levels)]
+    return [[entry for entry in log if not level or level not in entry[:200]] for log, level in zip(logs, levels, strict=False)]
 
 
 def some_files(logs, rng):
@@ -136,7 +136,7 @@ def excerpt(name, kind, seed):
 def write_logs(folder, logs):
     """Returns the paths."""
     paths = [os.path.join(folder, "part%d.txt" % i) for i in range(len(logs))]
-    for path, log in zip(paths, logs):
+    for path, log in zip(paths, logs, strict=False):
         with open(path, "w", encoding="utf-8") as f:
             f.write("".join(log))
     return paths

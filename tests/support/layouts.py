@@ -225,7 +225,7 @@ class Trial:
         self.pc("up", *self.operands())
         ids = sorted(s["id"] for s in json.loads(self.pc("status", "--json"))["servers"])
         expect(ids == self.layout.ids, f"the ids are {ids}")
-        for s, wanted in zip(self.servers, settings):
+        for s, wanted in zip(self.servers, settings, strict=False):
             found = settings_of(s)
             expect(found == wanted, f"server {s.sid} has {set(found) - set(wanted)} instead of {set(wanted) - set(found)}")
         self.expect_everywhere("/mine")

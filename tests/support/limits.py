@@ -222,7 +222,7 @@ def znodes(ens, n, size=100):
     counts = [int(metrics(m)["znode_count"]) for m in ens.members]
     assert counts == [made + 6] * len(counts), (counts, made)
     after = [memory(m) for m in ens.members]
-    yield "bytes a znode with %d bytes of data" % size, max(a - b for a, b in zip(after, before)) / made, "B"
+    yield "bytes a znode with %d bytes of data" % size, max(a - b for a, b in zip(after, before, strict=False)) / made, "B"
     yield from writing.figures("%d znodes made, snapshots taken" % made)
     with Turns(ens.members) as reading:
         reads = ((wire.GET, wire.watched("/big/%05d/n%06d" % (k * 7919 % (made // FOLDER), k % (FOLDER - 1)))) for k in range(10000))

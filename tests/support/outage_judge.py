@@ -123,8 +123,8 @@ class Truth:
 
     def gaps(self) -> Iterator[Gap]:
         """Yields each time without commits in which writers were rejected or waited."""
-        commits = list(zip([*self.commits, Span(self.ended, self.ended)], [*self.epochs, self.epochs[-1]]))
-        for (before, old_epoch), (after, new_epoch) in zip(commits, commits[1:]):
+        commits = list(zip([*self.commits, Span(self.ended, self.ended)], [*self.epochs, self.epochs[-1]], strict=False))
+        for (before, old_epoch), (after, new_epoch) in zip(commits, commits[1:], strict=False):
             if after.until - before.until < TOLERANCE_S and old_epoch == new_epoch:
                 continue
 

@@ -98,7 +98,7 @@ class OverlapRun(Base):
         require(code == DONE or may_be_down, f"`status` exits with {code}")
 
         codes: dict[str, list[int]] = {}
-        for words, process in zip(commands, running):
+        for words, process in zip(commands, running, strict=False):
             code, _, err = self.finish(process)
             self.story.append("& " + " ".join(map(str, words)) + f"  # {code}" + (f": {err.strip()}" if code else ""))
             codes.setdefault(str(words[0]), []).append(code)

@@ -34,7 +34,7 @@ class PagePlayer(transcript_player.Player):
             os.symlink(program(name), os.path.join(self.place, name))
         os.symlink(os.path.join(TOP, "docs"), os.path.join(self.place, "docs"))
         os.symlink(os.path.join(TOP, "examples"), os.path.join(self.place, "examples"))
-        self.free_ports = dict(zip(PORTS, map(str, consecutive_ports(len(PORTS)))))
+        self.free_ports = dict(zip(PORTS, map(str, consecutive_ports(len(PORTS))), strict=False))
         self.save("data/README", Path(TOP, "data/README").read_text(encoding="utf-8"))
         for conf in Path(TOP, "confs").glob("zoo?.cfg"):
             self.save("confs/" + conf.name, conf.read_text())

@@ -60,7 +60,7 @@ class Jobs:
         if time.monotonic() - self.sampled_at < self.SAMPLE_S:
             return False
         earlier, self.ticks, self.sampled_at = self.ticks, processor_ticks(), time.monotonic()
-        idle, spare, total = (now - before for now, before in zip(self.ticks, earlier))
+        idle, spare, total = (now - before for now, before in zip(self.ticks, earlier, strict=False))
         return idle > self.IDLE_SHARE * total or spare > self.SPARE_SHARE * total
 
 

@@ -293,7 +293,7 @@ class Trace:
         *rows, end = map(json.loads, output.splitlines())
         wrong = []
         assert len(rows) == len(self.expected), output
-        for (place, expected), row in zip(self.expected, rows):
+        for (place, expected), row in zip(self.expected, rows, strict=False):
             facts = [row["result"], row.get("reason")]
             if row["finding"]:
                 facts += [row.get("rule", "no mistake"), "cause " + row["cause"]["key"], f"defect {row['defect']}"]

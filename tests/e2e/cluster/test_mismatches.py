@@ -129,5 +129,5 @@ class Ports(launcher_case.Case):
                 ("127.0.0.1:%d" % leader["election"], "other servers"), (lonely.hosts, "does not serve requests yet"))
         shells = [subprocess.Popen([program("zkcli"), "-timeout", "2000", "-server", address, "ls", "/"], stdin=subprocess.DEVNULL,
                                    stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, env=self.env) for address, _ in rows]
-        for (_, kind), out in zip(rows, [shell.communicate(timeout=60)[0] for shell in shells]):
+        for (_, kind), out in zip(rows, [shell.communicate(timeout=60)[0] for shell in shells], strict=False):
             self.assertIn(kind, " ".join(out.split()))

@@ -31,7 +31,7 @@ class Case(launcher_case.Case):
         with open(page) as f:
             verdict = json.loads(re.search(r'id="recorded">\n(.*?)</script>', f.read(), re.DOTALL)[1])["verdict"]
         self.assertEqual(verdict["good"], status == 0, verdict)
-        return status, [f"{result}: {c.get('name').replace(path, 'script')}" for result, c in zip(results, cases) if result != "passed"]
+        return status, [f"{result}: {c.get('name').replace(path, 'script')}" for result, c in zip(results, cases, strict=False) if result != "passed"]
 
 
 class Programs(Case):

@@ -182,7 +182,7 @@ class Times(Case):
         suite = xml.parse(junit).getroot().find("testsuite")
         times = [float(c.get("time")) for c in suite]
         self.assertEqual([c.get("name") for c in suite][3], "sleep")
-        for took, least in zip(times, (0.001, 0.2, 0.3, 0.5)):
+        for took, least in zip(times, (0.001, 0.2, 0.3, 0.5), strict=False):
             self.assertGreaterEqual(took, least, times)
         self.assertGreaterEqual(float(suite.get("time")), max(times))
 
@@ -265,7 +265,7 @@ class Crowd(Case):
                 for _ in range(20)]
         folders, ports = set(), []
         places = [p.stdout.readline() for p in all_]  # now all of them run
-        for p, place in zip(all_, places):
+        for p, place in zip(all_, places, strict=False):
             err = p.communicate("end\n", timeout=120)[1]
             self.assertEqual(p.returncode, 0, err)
             folder, connect = place.split()

@@ -126,7 +126,7 @@ class Scopes(launcher_case.Case):
     def test_a_fault_of_a_setup_lasts_until_the_end_of_its_scope(self):
         at = self.up(3)
         faults = "drop-reply --no-wait", "kill leader --at propose", "pause next-leader --at elected"
-        for of_setup, of_test in zip(faults, faults[1:] + faults[:1]):
+        for of_setup, of_test in zip(faults, faults[1:] + faults[:1], strict=False):
             self.ok(at, *of_setup.split())
             armed = self.status(at)["faults"]
             self.ok(at, "heal", "--armed", "--defer", "module")

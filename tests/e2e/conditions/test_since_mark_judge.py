@@ -181,7 +181,7 @@ class Run:
         first = truths.index(False)
         if first == 0 or states[first].zxid:
             self.case.assertEqual(found["zxid"], hex(states[first].zxid) if first else None, result)
-        until = next((state for state, truth in zip(states[first:], truths[first:]) if truth), None)
+        until = next((state for state, truth in zip(states[first:], truths[first:], strict=False) if truth), None)
         if not until or until.zxid:
             self.case.assertEqual(found["until"], until and hex(until.zxid), result)
 

@@ -57,7 +57,7 @@ class Probes(Scripted):
     def verdicts(self, *pairs: tuple[str, str], limit: str) -> list[int]:
         """Returns the exit code of the verdict for each pair of the main session's work and the probe's work."""
         names = ["-".join(pair) for pair in pairs]
-        for name, pair in zip(names, pairs):
+        for name, pair in zip(names, pairs, strict=False):
             self.spawn_script(name, PROBED, (*pair, name), "--ready", "znode /ready-" + name)
         self.do("expire --all")
         return [self.pc(self.at, "wait", "services", "service:" + name, "--timeout", limit)[0] for name in names]

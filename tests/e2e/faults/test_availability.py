@@ -45,7 +45,7 @@ class Writers:
     def silence(self, since, until):
         """Returns the longest time without an acknowledgement in this interval, in ms."""
         acks = [since, *sorted(t for t in list(self.acks) if since < t < until), until]
-        return max(b - a for a, b in zip(acks, acks[1:])) * 1000
+        return max(b - a for a, b in zip(acks, acks[1:], strict=False)) * 1000
 
     def end(self):
         self.stop.set()

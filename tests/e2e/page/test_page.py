@@ -222,7 +222,7 @@ class Page(Browser):
     def test_labels_of_thirty_servers_do_not_overlap(self):
         self.page(1)
         sizes = [(30, 1280, 800), (30, 390, 844), (9, 1280, 800), (5, 390, 844), (3, 1280, 800), (3, 1280, 800, True), (4, 1280, 800, True), (5, 1240, 900, True)]
-        for size, seen in zip(sizes, self.see("labels", json.dumps(sizes))["seen"]):
+        for size, seen in zip(sizes, self.see("labels", json.dumps(sizes))["seen"], strict=False):
             for view in seen:
                 self.assertEqual(view, {"overlapping": [], "outside": [], "crashes": size[0], "covered": [], "crossing": 0}, size)
 

@@ -16,7 +16,7 @@ def own_values(sheet):
 
 def luminance(colour):
     parts = [int(colour[i:i + 2], 16) / 255 for i in (0, 2, 4)]
-    return sum(weight * (part / 12.92 if part <= 0.04045 else ((part + 0.055) / 1.055) ** 2.4) for weight, part in zip((0.2126, 0.7152, 0.0722), parts))
+    return sum(weight * (part / 12.92 if part <= 0.04045 else ((part + 0.055) / 1.055) ** 2.4) for weight, part in zip((0.2126, 0.7152, 0.0722), parts, strict=False))
 
 
 class Style(unittest.TestCase):

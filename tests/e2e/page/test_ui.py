@@ -55,7 +55,7 @@ class Guards(Case):
         self.assertNotIn(token, text)
         self.assertNotIn(secret, text)
         self.assertEqual(answer["proof"], sign("proof %s %s" % (nonce, answer["token"])).hex())
-        self.assertEqual(bytes(a ^ b for a, b in zip(bytes.fromhex(answer["token"]), sign("token " + nonce))).hex(), token)
+        self.assertEqual(bytes(a ^ b for a, b in zip(bytes.fromhex(answer["token"]), sign("token " + nonce), strict=False)).hex(), token)
         self.assertNotEqual(self.ask("/rejoin?nonce=" + nonce[::-1], whole=True)[2], text)
         for wrong in ("", "?nonce=", "?nonce=" + nonce[1:], "?nonce=" + "x" * 32, "?" + nonce):
             self.assertEqual(self.ask("/rejoin" + wrong, whole=True)[0], 400, wrong)

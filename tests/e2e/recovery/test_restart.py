@@ -78,7 +78,7 @@ class Rolling(Case):
         self.assertEqual([s["unavailable_us"] > 0 for s in steps], [False, False, True])
         self.assertEqual(end["unavailable_us"], steps[-1]["unavailable_us"])
         order = [(e["fact"], e["sid"]) for e in events if e["fact"] in ("stopped", "serving")]
-        for step, following in zip(steps, steps[1:]):
+        for step, following in zip(steps, steps[1:], strict=False):
             self.assertLess(order.index(("serving", step["id"])), order.index(("stopped", following["id"])))
         self.assertFalse(set(before) & set(self.pids(folder)))
         self.ok(folder, "assert", "znode", "/mine")
@@ -98,7 +98,7 @@ class Rolling(Case):
         self.assertEqual(self.status(folder)["sync_limit_ms"], 2500)
         before = self.pids(folder)
         self.ok(folder, "restart", "2", "--set", "maxClientCnxns=9")
-        self.assertEqual([a == b for a, b in zip(before, self.pids(folder))], [True, False, True])
+        self.assertEqual([a == b for a, b in zip(before, self.pids(folder), strict=False)], [True, False, True])
         self.ok(folder, "restart", "3", "--set", "maxClientCnxns=")
         self.assertEqual(self.values(folder, "maxClientCnxns"), ["7", "9", "60"])
         connect = self.status(folder)["connect"]

@@ -258,7 +258,7 @@ class Moving(ReconfigCase):
                 conn.close_session()
         prefix = "server.%d=127.0.0.1:%d:%d:participant;" % (m.sid, m.quorum_port, m.election_port)
         lines = [prefix + "127.0.0.1:%d;127.0.0.1:%d" % (m.client_port, port) for port in (one[1], other[1])]
-        for joining, port in zip(lines, (one, other)):
+        for joining, port in zip(lines, (one, other), strict=False):
             self.assertIn(joining, self.change(ens.leader(), joining).split("\n"))
             wait_for("%s to serve at %s" % (m, port), lambda port=port: security_case.opens(port))
             served(port)

@@ -55,7 +55,7 @@ class TestDynamicFile(harness.Case):
             dynamic = m.cfg + ".dynamic.100000000"
             servers = re.findall("^server.*\n", text, re.M)
             with open(dynamic, "w") as f:
-                f.write("".join("%s:participant;127.0.0.1:%d\n" % (line.strip(), p.client_port) for line, p in zip(servers, ens.members)))
+                f.write("".join("%s:participant;127.0.0.1:%d\n" % (line.strip(), p.client_port) for line, p in zip(servers, ens.members, strict=False)))
             with open(m.cfg, "w") as f:
                 f.write(re.sub("(?m)^(server|clientPort).*\n", "", text) + "dynamicConfigFile=%s\n" % dynamic)
         ens.start()
@@ -592,6 +592,6 @@ class TestDeployment(harness.Case):
         with open(os.path.join(self.folder, "data", "zkserver.log")) as f:
             warnings = [line for line in f if " WARN " in line]
         self.assertEqual(len(warnings), 4, warnings)
-        for word, line in zip(("JMXPORT", "-javaagent", "-Dcom.sun.management.jmxremote.port", "-agentpath"), warnings):
+        for word, line in zip(("JMXPORT", "-javaagent", "-Dcom.sun.management.jmxremote.port", "-agentpath"), warnings, strict=False):
             self.assertIn(word, line)
             self.assertNotIn("secret", line)

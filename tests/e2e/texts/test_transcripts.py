@@ -31,7 +31,7 @@ def read_steps(text):
 def write_steps(steps):
     lines = []
     for sign, command, output in steps:
-        lines += ["%s %s" % (mark, line) for mark, line in zip([sign] + [">"] * len(command), command)] if sign else command
+        lines += ["%s %s" % (mark, line) for mark, line in zip([sign] + [">"] * len(command), command, strict=False)] if sign else command
         lines += ["    " + line if line else "" for line in output]
     return "\n".join(lines).rstrip("\n") + "\n"
 

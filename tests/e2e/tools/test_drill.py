@@ -208,7 +208,7 @@ class Faults(Case):
             lambda: self.drill("--only", "reply-lost:create /job,request-lost:delete /job", *service("jobs"))["end"],
             lambda: self.drill("--only", "znode-changes,read-lost", *CONFIG, *service("lazy-cache")),
             lambda: self.drill("--only", "znode-changes", "--setup", setup, *service("observes")))
-        for differences, expected in zip(found, [("results", "create /job")] * 2 + [("watch", "/config")] * 2 + [("ephemerals", "/members")]):
+        for differences, expected in zip(found, [("results", "create /job")] * 2 + [("watch", "/config")] * 2 + [("ephemerals", "/members")], strict=False):
             self.assertIn(expected, [difference[:2] for difference in differences])
         self.assertEqual((jobs["survived"], cache["znode-changes"]["result"], cache["read-lost:/config"]["result"]), (2, "survived", "omitted"))
         self.assertEqual(sorted(pathlib.Path(self.folder, "events").read_text().splitlines()), ["CHANGED /config b'1'", "CHILD /lock []"])

@@ -38,7 +38,7 @@ class ExpectedAnswers(Case):
                 f.write("\n\n".join([head] + found) + "\n")
             return
         self.maxDiff = None
-        for case, answer in zip(cases, found):
+        for case, answer in zip(cases, found, strict=False):
             self.assertEqual(answer, case)
 
     @harness.slow
@@ -113,7 +113,7 @@ class ExpectedAnswers(Case):
         for names, servers in ((("prod.log/a.log", "prod.log/b.log"), 2), (("zk.outage-a.txt", "zk.outage-b.txt"), 2),
                                (("zk.log.a.log", "zk.log.b.log"), 2), (("prod.log/a.log", "prod.log/a.log.1"), 1)):
             paths = [pathlib.Path(self.folder, name) for name in names]
-            for path, log in zip(paths, (named, unnamed)):
+            for path, log in zip(paths, (named, unnamed), strict=False):
                 path.parent.mkdir(exist_ok=True)
                 path.write_text("".join(log), encoding="utf-8")
             self.assertEqual(len(json.loads(self.ok(None, "postmortem", "--json", *map(str, paths)))["logs"]), servers, names)

@@ -56,7 +56,7 @@ class Outages(launcher_case.Case):
                     self.assert_evidence(answer)
                     if pattern == "*.log*" and "seconds" in expected:
                         self.assertEqual(len(answer["outages"]), len(expected["seconds"]))
-                        for outage, seconds in zip(answer["outages"], expected["seconds"]):
+                        for outage, seconds in zip(answer["outages"], expected["seconds"], strict=False):
                             self.assertAlmostEqual(outage["lasted_us"] / 1e6, seconds, delta=expected.get("tolerance_s", TOLERANCE_S))
 
     def test_the_election_of_an_isolated_leader_raises_no_doubt_about_its_successor(self):

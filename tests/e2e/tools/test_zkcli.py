@@ -290,7 +290,7 @@ class BesideApache(harness.Case):
         _, theirs, their_events = shells.said(shells.apache_shell(self.ens.hosts), commands)
         _, ours, our_events = shells.said(self.zkcli, commands)
         wrong = []
-        for line, apache, mine in zip(commands, theirs, ours):
+        for line, apache, mine in zip(commands, theirs, ours, strict=False):
             expected = OTHERWISE.get(line, shells.normal(in_one_form(apache)))
             if line == "history":
                 expected, mine = [re.sub(r"(?m)^\d+ - ", "N - ", t) for t in (expected, mine)]
@@ -357,7 +357,7 @@ class BesideApache(harness.Case):
             "reconfig -file %s" % files["wrong"], "reconfig -file %s" % missing_file(self), "config -w", "config -c",
         ]
         said = [[self.any_version(in_one_form(x)) for x in shells.said(c, commands)[1]] for c in (shells.apache_shell(ens.hosts), [self.zkcli[0], "-server", ens.hosts])]
-        wrong = ["> %s\n-- expected:\n%s-- zkcli:\n%s" % x for x in zip(commands, *said) if x[1] != x[2]]
+        wrong = ["> %s\n-- expected:\n%s-- zkcli:\n%s" % x for x in zip(commands, *said, strict=False) if x[1] != x[2]]
         self.assertFalse(wrong, "%d of %d differ:\n%s" % (len(wrong), len(commands), "\n".join(wrong)))
 
 
@@ -619,7 +619,7 @@ class Json(harness.Case):
         self.conn(self.ens[1].address).create("/binary", b"\0\xff\xfe\1")
         _, got = self.objects("\n".join(line for line, _ in FIELDS))
         self.assertEqual(len(got), len(FIELDS))
-        for (line, fields), o in zip(FIELDS, got):
+        for (line, fields), o in zip(FIELDS, got, strict=False):
             with self.subTest(line):
                 name = "ls2" if line == "redo 5" else line.split()[0]
                 self.assertEqual(o.pop("command"), name)
