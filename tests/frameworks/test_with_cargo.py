@@ -7,7 +7,7 @@ from user_project import forms, replaced
 
 ARM = "ensemble.drop_reply_with(pseudo_cluster::typed::DropReplyOptions::new().no_wait());"
 ADDS_JOB = """
-let create = || client.create("/job", vec![], Acl::open_unsafe().clone(), CreateMode::PersistentSequential);
+let create = || block_on(client.create("/job", b"", &CreateMode::PersistentSequential.with_acls(Acls::anyone_all())));
 create().or_else(|_| create()).unwrap();
 ensemble.expect().children("/").is_equal_to(2);
 """
@@ -17,17 +17,19 @@ PROVIDERS = """
 
 fn provide(is_faulty: bool) {
     let ensemble = Ensemble::start(3);
-    let client = ZooKeeper::connect(&ensemble.hosts(), Duration::from_secs(10), |_| {}).unwrap();
-    client.create("/providers", vec![], Acl::open_unsafe().clone(), CreateMode::Persistent).unwrap();
-    let register = |client: &ZooKeeper| client.create("/providers/a", vec![], Acl::open_unsafe().clone(), CreateMode::Ephemeral);
+    let client = block_on(Client::connect(&ensemble.hosts())).unwrap();
+    block_on(client.create("/providers", b"", &CreateMode::Persistent.with_acls(Acls::anyone_all()))).unwrap();
+    let register = |client: &Client| block_on(client.create("/providers/a", b"", &CreateMode::Ephemeral.with_acls(Acls::anyone_all())));
     register(&client).unwrap();
 
-    let (sender, states) = std::sync::mpsc::channel();
-    client.add_listener(move |state| drop(sender.send(state).ok()));
+    let mut states = client.state_watcher();
     std::thread::spawn(move || {
-        for _ in states.iter().filter(|state| *state == zookeeper::ZkState::Connected) {
+        while !states.peek_state().is_terminated() {
+            if block_on(states.changed()) != zookeeper_client::SessionState::SyncConnected {
+                continue;
+            }
             if is_faulty {
-                client.delete("/providers/a", None).ok();
+                block_on(client.delete("/providers/a", None)).ok();
             }
             register(&client).ok();
         }
@@ -56,7 +58,7 @@ class Cargo(user_project.Case):
         static, lock = example("rust", "rust,ignore").splitlines()
         shared = static + replaced(own, "let ensemble = .*", lock + "let ensemble = &zk; ensemble.reset();").replace("own_form", "shared_form")
         calls = example("rust", "rust,ignore", "Options, conditions and results")
-        first_and_calls = f"{first}pub fn calls() {{\nuse pseudo_cluster::typed::*;\n{calls}}}\n"  # calls() is only compiled
+        first_and_calls = f"{first}pub fn calls() {{\nuse pseudo_cluster::typed::*;\nuse std::time::Duration;\n{calls}}}\n"  # calls() is only compiled
         own += PROVIDERS % user_project.always_example("rust", "rust,ignore")
         cls.write("tests/example.rs", f"{first_and_calls}{own}{shared}\nmod second {{ {first} }}\n#[test]\nfn adds_one_job() {{ {explored} }}\n")
 

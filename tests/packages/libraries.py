@@ -186,7 +186,7 @@ def cargo(project: Project) -> list[Callable[[], object]]:
             crate, programs = project.unpack("pseudo-cluster-*.crate", ".crate"), project.unpack(f"pseudo-cluster-*-{MACHINE}.tar.gz", ".tar.gz")
         project.env["PATH"] = f"{programs / 'bin'}:{project.env['PATH']}"
         project.run("cargo", "add", "--quiet", "--dev", "--path", crate)
-        project.run("cargo", "add", "--quiet", "--dev", "zookeeper")
+        project.run("cargo", "add", "--quiet", "--dev", "smol", "zookeeper-client", "--features", "zookeeper-client/smol")
 
     return [lambda: project.run("cargo", "init", "--quiet", "--vcs", "none", "--lib", "--name", "service"), install,
             lambda: project.expect("^test result: ok. 1 passed", "cargo", "test", "--test", "example")]
