@@ -83,7 +83,7 @@ $(PORTABLE).tar.gz: portable/program portable/date $(COMPLETIONS) $(dist_man_MAN
 	for name in $(pkglibexec_PROGRAMS); do \
 	    $(OBJCOPY) --strip-unneeded -R .note.gnu.build-id "$$root/libexec/$(PACKAGE)/$$name" || exit; done && \
 	$(MKDIR_P) "$$root/bin" && $(FILL_BIN) && \
-	$(SHELL) $(srcdir)/packaging/portable/licences portable/program.archives "$$root/share/doc/$(PACKAGE)/licences" && \
+	CC='$(CC)' $(SHELL) $(srcdir)/packaging/portable/licences portable/program.archives "$$root/share/doc/$(PACKAGE)/licences" && \
 	$(SOURCE_DATE) && tar -C portable --format=ustar --sort=name --owner=0 --group=0 --numeric-owner --mode=u=rwX,go=rX \
 	    --mtime="@$$SOURCE_DATE_EPOCH" -cf - $(PORTABLE) | gzip -9n >$@.tmp && mv $@.tmp $@
 PORTABLE_PLACES = prefix= exec_prefix= datarootdir=/share datadir=/share mandir=/share/man docdir=/share/doc/$(PACKAGE) \
