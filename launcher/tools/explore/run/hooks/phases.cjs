@@ -1,5 +1,5 @@
 // Marks the phases of `node --test` and Mocha for `pseudo-cluster explore`. Each Node.js process of the command loads this file at its start.
-const { createHook } = require("async_hooks");
+const { AsyncResource, createHook } = require("async_hooks");
 const { appendFileSync } = require("fs");
 const Module = require("module");
 
@@ -18,21 +18,22 @@ function begin(isTest) {
 
 process.on("exit", () => inTest && begin(false));
 
-// node:test runs the function of each test and each hook in the scope of an AsyncResource of the type Test, which can have its own runInAsyncScope().
-createHook({
-  trackPromises: false,
-  init(_id, type, _trigger, /** @type {any} */ resource) {
-    if (type !== "Test") return;
-    const { runInAsyncScope } = resource;
-    if (typeof runInAsyncScope !== "function") return;
+/** node:test runs the function of each test and each hook in the scope of an AsyncResource.
+ * @param {any} resource */
+function markScopes(resource) {
+  const { runInAsyncScope } = resource;
+  if (typeof runInAsyncScope !== "function") return;
 
-    resource.runInAsyncScope = function (/** @type {any[]} */ ...args) {
-      const kind = this.fn === args[0] && this.constructor.name;
-      if ((kind === "Test" && this.parent) || kind === "TestHook") begin(kind === "Test");
-      return runInAsyncScope.apply(this, args);
-    };
-  },
-}).enable();
+  resource.runInAsyncScope = function (/** @type {any[]} */ ...args) {
+    const kind = this.fn === args[0] && this.constructor.name;
+    if ((kind === "Test" && this.parent) || kind === "TestHook") begin(kind === "Test");
+    return runInAsyncScope.apply(this, args);
+  };
+}
+
+// In Node.js 26, a test has its own runInAsyncScope(). An earlier version may ignore trackPromises, and a hook would then change each promise.
+if (parseInt(process.versions.node) < 26) markScopes(AsyncResource.prototype);
+else createHook({ trackPromises: false, init: (_id, type, _trigger, resource) => type === "Test" && markScopes(resource) }).enable();
 
 // Mocha runs them with Runnable.run(), and its main module exports that class. Any other structure stays unchanged, and the summary reports a test without
 // marks.
