@@ -153,6 +153,8 @@ class Arm64(harness.Case):
         print(f"# {' '.join(command)}: {line.strip() or 'no error'}", flush=True)
 
     def test_1_pip(self) -> None:
+        bundle = "/etc/ssl/certs/ca-certificates.crt"  # pip needs it even without a network, and unpacking its package does not create it
+        shutil.copy(bundle, self.there.path(bundle))
         self.expect("", "python3", "-m", "pip", "install", "-q", "--no-compile", "--break-system-packages", "--no-index", "--find-links", "dist",
                     "pseudo-cluster")
         self.expect("1 passed", "python3", "-m", "pytest", "-q", "-p", "no:cacheprovider", "test_example.py")
