@@ -116,18 +116,21 @@ export class ZnodeComparison {
   update(losses, readings) {
     const hasLost = (/** @type {Reading} */ { owned }) => losses.filter(({ session }) => owned.has(session)).length;
     const earlier = readings.filter((reading) => hasLost(reading) === losses.length);
-    if (earlier.length > 0 && this.firstAt === Infinity && earlier[earlier.length - 1].at > this.lastAt) this.takeBefore(earlier);
+    if (earlier.length > 0 && this.firstAt === Infinity && earlier[earlier.length - 1].at > this.lastAt) {
+        this.takeBefore(earlier);
+        this.lastAt = earlier[earlier.length - 1].at; // an older reading can also lack the lost sessions
+    }
 
     for (const reading of readings.filter(({ at }) => at > this.lastAt)) {
-      const exists = (/** @type {string} */ session) => reading.owned.has(session);
-      if (hasLost(reading) === losses.length) this.lastAt = reading.at;
-      if (this.successors.size > 0 && ![...this.successors].some(exists)) this.isFinal = true;
-      if (this.isFinal || !this.before || hasLost(reading) > 0) continue;
-      if (![...reading.owned.keys()].some((session) => this.serviceOf(session) === this.name)) continue;
+        const exists = (/** @type {string} */ session) => reading.owned.has(session);
+        if (this.successors.size > 0 && ![...this.successors].some(exists)) this.isFinal = true;
+        if (this.isFinal || !this.before || hasLost(reading) > 0) continue;
+        if (![...reading.owned.keys()].some((session) => this.serviceOf(session) === this.name)) continue;
 
-      this.lastAt = reading.at;
-      for (const { successor } of losses) if (successor && exists(successor)) this.successors.add(successor);
-      this.takeAfter(reading);
+        this.lastAt = reading.at;
+        for (const {successor} of losses)
+            if (successor && exists(successor)) this.successors.add(successor);
+        this.takeAfter(reading);
     }
     return this.result;
   }

@@ -52,9 +52,16 @@ export function lossesByService(losses) {
   return new Map(names.map((name) => [name, last.filter(({ service }) => service === name)]));
 }
 
-/** Returns "after 71 ms" for the slowest of these losses.
- * @param {Loss[]} losses */
-const afterSlowest = (losses) => `after ${duration(Math.max(0, ...losses.map(({ since, until }) => Number(until) - since)))}`;
+/**
+ * Returns " after 71 ms" for the slowest of these losses. Returns "" if the new sessions precede the losses, as after
+ * a restart.
+ * @param {Loss[]} losses
+ */
+function afterSlowest(losses)
+{
+    const slowest = Math.max(...losses.map(({since, until}) => Number(until) - since));
+    return slowest < 0 ? "" : ` after ${duration(slowest)}`;
+}
 
 /** Returns the end of a line, which describes the ephemeral znodes, and the cause if the service must create them.
  * @param {?Comparison | undefined} znodes */
@@ -97,14 +104,15 @@ function describeAbsence(losses, known) {
 export function serviceLine(name, losses, known) {
   const ended = losses.filter(({ isKept }) => !isKept);
   const replaced = ended.filter(({ successor }) => successor);
-  if (ended.length === 0) return { name, text: `reconnected ${afterSlowest(losses)}, and kept its session${losses.length > 1 ? "s" : ""}` };
+  if (ended.length === 0)
+      return {name, text : `reconnected${afterSlowest(losses)}, and kept its session${losses.length > 1 ? "s" : ""}`};
   if (replaced.length === 0) return { name, isAway: true, ...describeAbsence(ended, known) };
 
   const opened = replaced.length > 1 ? `${replaced.length} new sessions` : "a new session";
   const lacking = replaced.length < ended.length ? ` for ${ended.length} lost ones` : "";
   const { text, cause } = describeZnodes(known?.znodes);
   // The delay of a service that lacks a znode would only distract.
-  return { name, text: `opened ${opened}${lacking}${cause ? "" : ` ${afterSlowest(replaced)}`}${text}`, cause };
+  return {name, text : `opened ${opened}${lacking}${cause ? "" : afterSlowest(replaced)}${text}`, cause};
 }
 
 /** Returns the line that counts the clients without a service; "" if none of them has lost a connection.

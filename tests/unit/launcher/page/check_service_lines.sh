@@ -49,6 +49,12 @@ const tests = {
   "the znode of the lost session does not count while that session lives"() {
     assert.equal(lineAfter({ a1: ["/x"] }, { a1: ["/x"], a2: [] }, ...times(4, { a2: [] }))[1], true);
   },
+  "the znode of a session before the lost one does not count"() {
+    assert.deepEqual(lineAfter({ a0: ["/x"] }, { a1: ["/x"] }, ...times(4, { a2: [] })), ["opened a new session, but /x is missing", true]);
+  },
+  "a new session that precedes the expiry has no delay"() {
+    assert.equal(serviceLine("a", [{ ...LOSS, since: 4e6 }]).text, "opened a new session");
+  },
   "without an earlier reading, the line names only the session"() {
     assert.deepEqual(lineAfter(...times(9, { a2: [] })), [OPENED, false]);
   },
