@@ -3,7 +3,9 @@
 usage: page_service.py PATH MODE
   careful   creates the ephemeral znode PATH in each session, as soon as it is free
   careless  creates it only in its first session
-  polite    behaves like careful, but waits for a second in each later session, so that another service can create the znode"""
+  polite    behaves like careful, but waits for a second in each later session, so that another service can create the znode
+
+{session} in PATH stands for the id of the session."""
 import contextlib
 import select
 import sys
@@ -12,11 +14,11 @@ import sample_service
 import wire
 
 
-def main(path: str, mode: str) -> None:
+def main(pattern: str, mode: str) -> None:
     zk = sample_service.connect(None)
     first = zk.session.id
     while True:
-        is_first = zk.session.id == first
+        is_first, path = zk.session.id == first, pattern.format(session=zk.session.id)
         with zk, contextlib.suppress(OSError, wire.Closed, AssertionError):
             pause_s = 1.0 if mode == "polite" and not is_first else 0.0
             while not select.select([zk.sock], [], [], pause_s)[0]:

@@ -88,6 +88,18 @@ module.exports = {
     return { paths: await page.locator("#znodes [data-path]").evaluateAll((rows) => rows.map((row) => row.getAttribute("data-path"))) };
   },
 
+  /** Kills the service a while traffic runs. Returns the paths in Data when its znode is gone. */
+  async dropsZnodeUnderLoad(page, ...launcher) {
+    await page.getByRole("button", { name: "Start traffic", exact: true }).click();
+    await page.getByRole("button", { name: "Stop traffic" }).waitFor();
+    await page.locator("#znodes").scrollIntoViewIfNeeded();
+    await page.locator('#znodes [data-path="/a"]').waitFor();
+    runner(launcher)("kill service:a");
+    runner(launcher)("wait znode /a = absent");
+    await page.locator('#znodes [data-path="/a"]').waitFor({ state: "detached", timeout: 30e3 });
+    return { paths: await page.locator("#znodes [data-path]").evaluateAll((rows) => rows.map((row) => row.getAttribute("data-path"))) };
+  },
+
   /** Presses P. Returns whether the table of results is visible, and its text. */
   async pressP(page) {
     await page.keyboard.press("p");

@@ -6,6 +6,7 @@ import sys
 import browser
 import harness
 import needs
+import page_service
 import sample_service
 from ensemble import program
 
@@ -72,6 +73,14 @@ class Controls(browser.Browser):
         for name in "a", "b":
             self.ok(folder, "spawn", name, "--", sys.executable, "-B", sample_service.__file__, name, "give-up")
         self.assertIn("/b", self.see("dropsZnode", *self.launcher(folder))["paths"])
+
+    def test_the_data_drop_the_znode_of_a_killed_service_under_load(self) -> None:
+        folder = self.cluster()
+        self.ok(folder, "up", "1", "--tick", "200ms")  # limits a session to 4 s
+        self.open(folder)
+        self.ok(folder, "spawn", "a", "--ready", "znode /a", "--", sys.executable, "-B", page_service.__file__, "/a", "careful")
+        paths = self.see("dropsZnodeUnderLoad", *self.launcher(folder))["paths"]
+        self.assertEqual(("/zookeeper" in paths, "/a" in paths), (True, False))
 
     def test_a_report_without_a_diagram_ignores_p_and_has_no_backticks(self) -> None:
         path = os.path.join(self.folder, "report.html")

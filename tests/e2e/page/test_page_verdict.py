@@ -75,6 +75,13 @@ class Verdict(browser.Browser):
         card, = self.cards(folder, ["expire service:a", f"^a opened a new session {AFTER}, and b has taken over /leader$"])
         self.assertEqual(card["remedy"], "")
 
+    def test_a_znode_with_another_name_under_the_same_parent_is_not_missing(self) -> None:
+        folder = self.page(1)
+        self.ok(folder, "cli", "create", "/members")
+        self.ok(folder, "spawn", "a", "--ready", "children /members = 1", "--", sys.executable, "-B", page_service.__file__, "/members/{session}", "careful")
+        card, = self.cards(folder, ["expire service:a", "^a " + RESTORED])
+        self.assertEqual(card["remedy"], "")
+
     def test_ten_services_have_a_line_each_and_other_clients_share_one(self) -> None:
         folder = self.page(3)
         names = [f"worker-{number}" for number in range(1, 11)]
