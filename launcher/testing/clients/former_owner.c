@@ -38,7 +38,7 @@ char *former_owner_text(const struct globals *g, const struct cluster_status *st
         struct events_log log;
         recorded_read(&log, &ensemble, (struct recorded_query){.traffic = true, .session = session}, &ignored);
         session_history_fold(&history, &log, false);
-        if (trail->service && !session_is_connected(trail) && has_later_start(&log, trail)) {
+        if (trail->service && has_later_start(&log, trail)) {
             text = xasprintf("Its owner is the session 0x%" PRIx64 " of an earlier process of service %s. The new "
                              "process must create the znode again",
                              (uint64_t)session, trail->service);

@@ -102,6 +102,12 @@ class EarlierProcesses(Scripted):
         self.spawn_script("a", MEMBER, ("faulty", "30000"), "--ready", "znode /a")
         self.fails(5, "restart service:a --timeout 1s")
 
+    def test_a_cut_that_hides_the_end_of_the_connection_changes_nothing(self) -> None:
+        self.spawn_script("a", MEMBER, ("faulty", "30000"), "--ready", "znode /a")
+        self.do("drop-clients --cut --owner /a")
+        self.do("kill service:a")
+        self.assertIn("earlier process", self.fails(5, "start service:a --timeout 1s"))
+
     def test_a_second_spawn_is_a_start(self) -> None:
         self.spawn_script("a", MEMBER, ("faulty", "30000"), "--ready", "znode /a")
         self.do("kill service:a")
