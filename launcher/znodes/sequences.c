@@ -175,8 +175,8 @@ int sequences_plan(struct sequences *s, struct zk *zk, const struct znode_file *
     if (!worst || missing <= SEQUENCES_MISSING_MOST) return 0;
 
     *why = xasprintf("the next sequence number below %s must be at least %" PRId32 ". The import would have to skip "
-                     "%" PRIu64 " numbers, but the limit is %d, so nothing was written. Add --versions, which restarts "
-                     "the servers, or import the data folder with --apache",
+                     "%" PRIu64 " numbers in total, but the limit is %d, so nothing was written. Add --versions, which "
+                     "restarts the servers, or import the data folder with --apache",
                      worst->path, worst->next, missing, SEQUENCES_MISSING_MOST);
     return EXIT_REFUSED;
 }

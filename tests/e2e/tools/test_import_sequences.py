@@ -101,6 +101,10 @@ class Sequences(Case):
         self.ok(folder, "import", path, "--versions")
         self.assertEqual(self.next_number(self.zk(folder), "/q"), 2000000)
 
+    def test_the_limit_applies_to_all_parents_together(self):
+        path = self.file(queue("/a", 700000, [600000]) + queue("/b", 700000, [500000]))
+        self.assertRegex(self.refused(self.up(1), "import", path), "/a .* 1100000 numbers in total")
+
     def test_a_backup_of_zoocreeper(self):
         folder = self.up(1)
         row = {"data": None, "acls": [], "czxid": 5, "cversion": 0}
