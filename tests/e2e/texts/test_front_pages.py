@@ -52,6 +52,13 @@ class Links(launcher_case.Case):
         self.assertEqual(examples - set(re.findall(r"<!-- file: (\S+)", text)), {"conftest.py", "member.py", "order.py"})
 
 
+class Toolchains(launcher_case.Case):
+    def test_the_jobs_for_ci_select_the_python_of_the_project(self) -> None:
+        text = "".join(page.read_text(encoding="utf-8") for page in DOCS.rglob("*.md"))
+        tools = Path(TOP, ".tool-versions").read_text(encoding="utf-8")
+        self.assertEqual(set(re.findall(r'python-version: "(.*?)"', text)), set(re.findall(r"(?m)^python (\S+)", tools)))
+
+
 class HiddenSteps(launcher_case.Case):
     def test_they_only_wait_or_check(self) -> None:
         waits = r"until \./pseudo-cluster diff [\w -]+; do :; done|pseudo-cluster wait [\w /=-]+"
