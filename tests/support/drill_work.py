@@ -14,6 +14,8 @@ usage: drill_work.py KIND
   creates-once     exits if its persistent znode exists
   exits-late       exits 6 s after its session has expired, with the status in $STATUS or else 1
   exits-checked    exits once, 2 s after the file `checks` has got its second line. It adopts an existing /worker
+  warms-up         creates znodes at its start. It later writes /offset regularly, and exits if a reply is lost
+  leaves-checked   creates the file `served` when `checks` has got its second line. After an election, it first deletes its znode
   polls            sets a watch on /config/1 and /config/2 once, and then reads the first one every 3 s
   polls-another    polls /shards/1. It reads /shards/2 without a watch after its first event, and polls only its existence
   follows-jobs     changes the children of /jobs often, and does not repeat a lost read of them
@@ -153,6 +155,29 @@ def exits_checked():
     ended.touch()
     time.sleep(2)
     os._exit(1)
+
+
+def warms_up():
+    zk = connect()
+    for number in range(8):
+        zk.create(f"/shard-{number}")
+        time.sleep(0.3)
+    time.sleep(5)
+    zk.create("/offset")
+    while True:
+        zk.set("/offset", b"")
+        time.sleep(0.2)
+
+
+def leaves_checked():
+    zk = connect()
+    register(zk)
+    checks = pathlib.Path(os.environ["TMPDIR"], "checks")
+    while not checks.exists() or checks.read_text().count("\n") < 2:
+        time.sleep(0.05)
+    if zk.exists("/worker").czxid >> 32 < zk.retry(zk.set, "/", b"").mzxid >> 32:
+        zk.delete("/worker")
+    checks.with_name("served").touch()
 
 
 def polls():

@@ -305,10 +305,13 @@ static void fire_watches(struct loss *l)
 {
     struct strike *s = l->strike;
     s->n_spared = watches_trigger(s->testbed, &s->fired);
+    bool has_child = false;
+    usage_each(watch, &s->fired) has_child |= watch->type == WATCH_KIND_CHILD;
+    const char *gap = has_child ? " Each write for a watch on children used up a sequence number." : "";
     if (s->fired.n == 0)
         s->omitted = xstrdup("the watched znodes refuse a write, or a write would use up a sequence number");
     else
-        s->story = xasprintf("Writes that changed no data fired %zu of the watches.", s->fired.n);
+        s->story = xasprintf("Writes that changed no data fired %zu of the watches.%s", s->fired.n, gap);
 }
 
 static void change_znodes(struct strike *s)

@@ -128,6 +128,18 @@ void drill_output_plan(struct drill_output *o, const json_t *plan, size_t n_begu
     for (size_t i = n_begun; i <= o->n; i++) o->results[i] = NULL;
 }
 
+void drill_output_extend(struct drill_output *o)
+{
+    const struct drill_fault *fault = drill_trial_named("reply-lost").fault;
+    for (size_t i = 0; i < o->n; i++)
+        if (drill_trial_named(name_at(o, i)).fault == fault && !has_result(o->results[i], DRILL_OMITTED)) return;
+    if (!drill_plan_is_whole(o->options, fault)) return;
+
+    json_t *plan = json_pack("[o]", OBJECT(planned_trial, (trial, fault->name)));
+    drill_output_plan(o, plan, o->n);
+    json_decref(plan);
+}
+
 bool drill_output_omit(struct drill_output *o, size_t index)
 {
     const struct drill_trial trial = drill_trial_named(name_at(o, index));

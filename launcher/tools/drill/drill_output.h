@@ -21,6 +21,8 @@ struct drill_output {
 
 /* Replaces the trials after the first n_begun ones by the others of this plan. */
 void drill_output_plan(struct drill_output *o, const json_t *plan, size_t n_begun);
+/* Appends `reply-lost` without an aim if each of its trials was omitted, as happens for the writes of a start. */
+void drill_output_extend(struct drill_output *o);
 /* Returns true if the trial with this index is omitted, because the plan or an earlier failure says so. It has then
  * printed and stored that result. */
 bool drill_output_omit(struct drill_output *o, size_t index);

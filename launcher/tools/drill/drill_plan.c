@@ -189,6 +189,13 @@ json_t *drill_plan_new(const struct drill_options *o, const struct sampler *s, c
     return plan;
 }
 
+bool drill_plan_is_whole(const struct drill_options *o, const struct drill_fault *f)
+{
+    for (size_t i = 0; i < json_array_size(o->skipped); i++)
+        if (fault_at(name_at(o->skipped, i)) == f) return false;
+    return !o->only || contains(o->only, f->name);
+}
+
 size_t drill_plan_estimate(const struct drill_options *o)
 {
     json_t *plan = drill_plan_new(o, NULL, NULL);

@@ -26,6 +26,8 @@ const char *drill_trial_title(const char *name);
 char *drill_plan_take_names(json_t **names, const char *option, const char *value);
 /* Returns an error in --only and --skip that only the complete command line shows, which the caller frees; or NULL. */
 char *drill_plan_problem(const struct drill_options *o);
+/* Returns true if the options select each trial of the fault. */
+bool drill_plan_is_whole(const struct drill_options *o, const struct drill_fault *f);
 /* Returns the number of trials that the options select if each fault has one. */
 size_t drill_plan_estimate(const struct drill_options *o);
 

@@ -27,6 +27,7 @@ static void assign(struct lanes *lanes, const struct worker *lane)
 {
     struct drill_output *output = lanes->output;
     progress_hide();
+    drill_output_extend(output);
     while (lanes->next < output->n && drill_output_omit(output, lanes->next)) lanes->next++;
     if (lanes->next == output->n) {
         worker_dismiss(lane);

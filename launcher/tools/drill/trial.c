@@ -254,17 +254,18 @@ static bool judge_look(struct sampler *s, const struct drill_fault *fault, struc
         return false;
     }
 
-    /* The check comes first, because it can make the service restore what it needs only on demand. */
+    /* A further sample follows the check, which can make the service restore or lose a part of its routine. */
     if (options->service.spec.check && !j->checked_us) {
         testbed_report_step("%s: waiting for the check", fault->title);
         run_check(s, j);
         j->checked_us = clock_us();
-        return j->differences.n == 0 || j->message || s->testbed->problem;
+        return j->message || s->testbed->problem;
     }
+    if (s->samples[s->n_samples - 1].at_us <= j->checked_us) return false;
 
     int64_t until_us = later(w->settled_us + (options->within_ms * US_PER_MS), j->checked_us + ROUTINE_US);
     if (has_young_surplus(&j->differences)) until_us += ROUTINE_US;
-    if (j->differences.n > 0 && s->at_us < until_us) {
+    if (j->differences.n > 0 && (s->at_us < until_us || s->samples[0].at_us <= j->checked_us)) {
         const struct routine_item *item = j->differences.all[0].item;
         testbed_report_step("%s: waiting for the routine (%s%s%s)", fault->title, routine_rule_name(item->rule),
                             *item->key ? " " : "", item->key);

@@ -137,6 +137,20 @@ class Judgement(Case):
         self.assertEqual(alone["leader-dies"]["result"], "omitted")
         self.assertEqual(restarted["leader-dies"]["differences"][0]["rule"], "ephemerals")
 
+    def test_damage_that_the_check_causes_after_a_fault_is_a_difference(self) -> None:
+        check = 'cd "$TMPDIR"; echo >>checks; [ $(wc -l <checks) = 1 ] || test -e served'
+        line = self.drill("leader-dies", "--within", "6s", "--check", check, *service("leaves-checked"), code=1)["leader-dies"]
+        self.assertEqual([(d["rule"], d["found"]) for d in line["differences"]], [("ephemerals", 0)])
+
+    def test_any_reply_is_lost_if_the_writes_of_the_start_do_not_come_again(self) -> None:
+        whole, one, spared = self.side_by_side(*(
+            functools.partial(self.objects, None, "drill", "--within", "3s", *options, *service("warms-up"), code=code)
+            for code, *options in ((1, "--only", "reply-lost"), (4, "--only", "reply-lost:create /shard-1"),
+                                   (4, "--only", "reply-lost", "--skip", "reply-lost:set /offset"))))
+        aimed = ("reply-lost:create /shard-*", "omitted")
+        results = [[(line["trial"], line["result"]) for line in lines if "trial" in line] for lines in (whole, one, spared)]
+        self.assertEqual(results, [[aimed, ("reply-lost", "failed")], [aimed], [aimed]])
+
     def test_only_a_poll_of_its_own_path_replaces_a_watch(self) -> None:
         shards, jobs = self.side_by_side(lambda: self.drill("znode-changes", *service("polls-another"), code=1),
                                          lambda: self.drill("read-lost:/jobs", *service("follows-jobs"), code=1))
@@ -151,6 +165,7 @@ class Judgement(Case):
         self.assertIsNone(poller["znode-changes"]["back_us"])
         self.assertEqual(log["znode-changes"]["untried_watches"], 4)
         self.assertNotIn("kill", members["znode-changes"]["summary"])
+        self.assertIn("sequence number", members["znode-changes"]["evidence"])
 
     def test_the_explanation_fits_the_failure(self) -> None:
         degraded = "pseudo-cluster assert serving = 3 || { echo first; echo degraded; exit 7; }"
