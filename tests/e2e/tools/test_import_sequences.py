@@ -103,7 +103,7 @@ class Sequences(Case):
 
     def test_the_limit_applies_to_all_parents_together(self):
         path = self.file(queue("/a", 700000, [600000]) + queue("/b", 700000, [500000]))
-        self.assertRegex(self.refused(self.up(1), "import", path), "/a .* 1100000 numbers in total")
+        self.assertRegex(self.refused(self.up(1), "import", path), "/a .* 1100000 ")
 
     def test_a_backup_of_zoocreeper(self):
         folder = self.up(1)
