@@ -162,6 +162,10 @@ char *topology_take(const struct option_row *row, const char *value)
         why = setting_map_take_option(&t->settings, value, ORIGIN_OPTION);
         if (why) return why;
         break;
+    case 'A':
+        if (strcmp(value, "apache") != 0) return xasprintf("--pace takes apache, not '%s'", value);
+        topology_slow_elections(t);
+        break;
     case 'R': topology_reconfigure(t); break;
     case 'Z': topology_restrict_words(t); break;
     case 'G':

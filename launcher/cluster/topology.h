@@ -66,6 +66,10 @@ static inline uint64_t topology_id_bit(int id)
     {                                                                                                                  \
         NAME, NULL, TYPE, VALUE, __VA_ARGS__, .take = (TAKE), .to = (TO), .code = (CODE)                               \
     }
+#define PACE_OPTION(TAKE, TO)                                                                                          \
+    TOPOLOGY_ROW(TAKE, TO, 'A', PARAM_TEXT, "pace", "apache",                                                          \
+                 "slow down startup, elections and joining the leader to the speed of Apache ZooKeeper 3.9.6 "         \
+                 "(startWait=1100, electionWait=480, joinWait=300, observerWait=850)")
 #define MEMBERS_OPTIONS(TAKE, TO)                                                                                      \
     TOPOLOGY_ROW(TAKE, TO, 'o', PARAM_NUMBER, "observers", "M", "number of additional observers (default: 0)"),        \
         TOPOLOGY_ROW(TAKE, TO, 'p', PARAM_NUMBER, "port", "PORT",                                                      \

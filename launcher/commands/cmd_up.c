@@ -27,7 +27,7 @@
 static struct {
     struct up up;
     long voters, timeout_ms;
-    const char *engine, *pace;
+    const char *engine;
     bool foreground, page, fast, no_start;
 } given = {.timeout_ms = 30000};
 
@@ -39,9 +39,7 @@ static const struct option_row option_rows[] = {
     OPT_FLAG("fast", &given.fast,
              "skip fsync (forceSync=no). Acknowledged writes can then be lost, but only if this machine loses power or "
              "its kernel crashes"),
-    OPT_TEXT("pace", "apache", &given.pace,
-             "slow down startup, elections and joining the leader to the speed of Apache ZooKeeper 3.9.6 "
-             "(startWait=1100, electionWait=480, joinWait=300, observerWait=850)"),
+    PACE_OPTION(topology_take, &given.up.topology),
     MEMBERS_OPTIONS(topology_take, &given.up.topology),
     SERVER_OPTIONS(topology_take, &given.up.topology),
     OPT_TEXT("engine", "ENGINE", &given.engine,
@@ -127,15 +125,12 @@ static int parse_operands(const struct command *self, char **operands, int n)
 /* Completes `given` with the operands, and checks it as a whole. Returns an exit code. */
 static int parse(const struct command *self, char **operands, int n)
 {
-    if (given.pace && strcmp(given.pace, "apache") != 0)
-        return command_usage(self, "--pace takes apache, not '%s'", given.pace);
     int exit = parse_operands(self, operands, n);
     if (exit) return exit;
 
     command_doubt_settings(self, &given.up.topology, given.engine);
     given.up.topology.said |= given.up.topology.resets || given.up.topology.imports;
     if (given.fast) topology_drop_requirements(&given.up.topology);
-    if (given.pace) topology_slow_elections(&given.up.topology);
     return EXIT_DONE;
 }
 

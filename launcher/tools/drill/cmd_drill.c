@@ -60,6 +60,7 @@ static const struct option_row option_rows[] = {
     OPT_FLAG("k,keep", &given.keep, "after a failure, keep the folder of its ensemble, and print its path"),
     OPT_NUMBER("n", "N", &servers, 1, MEMBERS_MOST, "number of servers (default: 3)"),
     TWIN_OPTIONS(&original, "FILE", "copy the members and settings of your own ensemble; see `up`"),
+    PACE_OPTION(topology_take, &given.ensemble.topology),
     MEMBERS_OPTIONS(topology_take, &given.ensemble.topology),
     SERVER_OPTIONS_WITH_TICK(topology_take, &given.ensemble.topology, "500ms"),
     OPT_TEXT("engine", "ENGINE", &given.ensemble.engine, "the server implementation, as for `run` (default: zkserver)"),

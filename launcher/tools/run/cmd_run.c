@@ -77,6 +77,7 @@ static const struct option_row option_rows[] = {
     OPT_FLAG("sandbox", &given.sandbox,
              "run the command in a sandbox with its own network, process ids and /tmp. In the sandbox, zoo1 listens on "
              "localhost:2181 (Linux only)"),
+    PACE_OPTION(topology_take, &given.topology),
     MEMBERS_OPTIONS(topology_take, &given.topology),
     SERVER_OPTIONS(topology_take, &given.topology),
     OPT_TEXT(

@@ -152,6 +152,19 @@ class Observers(Case):
         self.assertEqual(wait_for("all servers", served)[-1], "observing")
 
 
+class TemporaryEnsembles(Case):
+    @harness.slow
+    def test_run_and_drill_take_the_pace_of_apache(self):
+        copy = os.path.join(self.folder, "zoo1.cfg")
+        record = f'cp "$PSEUDO_CLUSTER_DIR"/confs/zoo1.cfg {copy}; false'
+        for words, code in ((["run", "--", "sh", "-c", record], 1), (["drill", "--setup", record, "--", "true"], 4)):
+            self.assertEqual(self.pc(None, words[0], "--pace", "slow", *words[1:])[0], 2)
+            self.assertEqual(self.pc(None, words[0], "-n", "1", "--set", "startWait=0", "--pace", "apache", *words[1:])[0], code)
+            with open(copy) as file:
+                self.assertLessEqual({"electionWait=480", "joinWait=300", "observerWait=850", "startWait=0"}, set(file.read().split()))
+            os.remove(copy)
+
+
 def put_ahead(pid):
     """Gives a session priority over the other load of the machine, which would slow down a JVM. Returns whether the system allows it."""
     try:
