@@ -1,4 +1,4 @@
-/* Parses, stores and loads the topology options. */
+/* Checks, stores and loads a topology. */
 #include "launcher/cluster/topology.h"
 
 #include <errno.h>
@@ -12,16 +12,12 @@
 #include "base/xalloc.h"
 #include "conf/conf.h"
 #include "launcher/cluster/apache/release.h"
+#include "launcher/cluster/topology_options.h"
 #include "launcher/protocol/fields.h"
 #include "launcher/system/exits.h"
 #include "launcher/system/limits.h"
 #include "launcher/system/text.h"
 #include "os/files/text.h"
-#include "os/names/names.h"
-
-#define PORT_AND_PORTS "--port and --ports both choose the client ports; give one of them"
-
-enum { OBSERVERS_MOST = 60, PORT_BASE_MOST = 65000, TICK_MOST_MS = 60000 };
 
 /* --- groups and weights --- */
 
@@ -104,90 +100,6 @@ void topology_adapt(struct topology *t, size_t voters)
 
 /* --- the settings of a cluster --- */
 
-/* value: that of the option, or NULL. */
-static bool take_tls(struct topology *t, const char *value)
-{
-    for (enum tls_mode m = TLS_MODE_OPTIONAL; m <= TLS_MODE_REQUIRED; m++) {
-        if (value && strcmp(value, tls_mode_name(m)) != 0) continue;
-        t->tls = m;
-        return true;
-    }
-    return false;
-}
-
-static bool is_address(const char *text)
-{
-    struct addresses at;
-    return *text && !strpbrk(text, " \t\r\n=#") && names_listen(&at, text, 0) == 0;
-}
-
-char *topology_take(const struct option_row *row, const char *value)
-{
-    struct topology *t = row->to;
-    char *why = NULL;
-    int64_t us;
-    switch (row->code) {
-    case 'o':
-        if (parse_number(value, 0, OBSERVERS_MOST, &t->observers)) break;
-        return xasprintf("--observers takes a number up to %d, not '%s'", OBSERVERS_MOST, value);
-    case 'T':
-        if (parse_duration(value, US_PER_MS, &us) && us >= 1000 && us <= (int64_t)TICK_MOST_MS * 1000) {
-            t->tick_ms = (long)(us / 1000);
-            break;
-        }
-        return xasprintf("--tick takes a time from 1ms to 60s, not '%s'", value);
-    case 'p':
-        if (t->port_base) return xstrdup(PORT_AND_PORTS);
-        if (parse_number(value, 1, UINT16_MAX, &t->first_port)) break;
-        return xasprintf("--port takes a port from 1 to %d, not '%s'", UINT16_MAX, value);
-    case 's':
-        if (parse_number(value, 1, UINT16_MAX, &t->port_step)) break;
-        return xasprintf("--port-step takes a number from 1 to %d, not '%s'", UINT16_MAX, value);
-    case 'P':
-        if (t->first_port) return xstrdup(PORT_AND_PORTS);
-        if (strcmp(value, "auto") == 0) {
-            t->port_base = PORTS_AUTO;
-            break;
-        }
-        if (parse_number(value, 1, PORT_BASE_MOST, &t->port_base)) break;
-        return xasprintf("--ports takes auto or a port from 1 to %d, not '%s'", PORT_BASE_MOST, value);
-    case 'L':
-        if (is_address(value)) {
-            free(t->listen);
-            t->listen = xstrdup(value);
-            break;
-        }
-        return xasprintf("--listen takes an address of this machine, or 0.0.0.0 for all of them, not '%s'", value);
-    case 'S':
-        why = setting_map_take_option(&t->settings, value, ORIGIN_OPTION);
-        if (why) return why;
-        break;
-    case 'A':
-        if (strcmp(value, "apache") != 0) return xasprintf("--pace takes apache, not '%s'", value);
-        topology_slow_elections(t);
-        break;
-    case 'R': topology_reconfigure(t); break;
-    case 'Z': topology_restrict_words(t); break;
-    case 'G':
-        if (vote_list_parse_groups(&t->groups, value)) break;
-        return xasprintf("--groups takes server ids such as 1:2:3,4:5:6,7:8:9, not '%s'", value);
-    case 'W':
-        if (vote_list_parse_weights(&t->weights, value)) break;
-        return xasprintf(
-            "--weights takes one weight per server, such as 3,1,1, or ID=WEIGHT pairs, such as 2=0,4=3, not '%s'",
-            value);
-    case 'X':
-        if (take_tls(t, value)) break;
-        return xasprintf("--tls: invalid value '%s'; write --tls or --tls=required", value);
-    case 'H': t->hostnames = true; break;
-    case 'Y': t->sasl = true; break;
-    case 'K': t->kerberos = true; break;
-    default: break;
-    }
-    t->said = true;
-    return NULL;
-}
-
 const char *tls_mode_name(enum tls_mode mode)
 {
     static const char *const names[] = {
@@ -234,12 +146,6 @@ void topology_restrict_words(struct topology *t)
 void topology_reconfigure(struct topology *t)
 {
     topology_set(t, "reconfigEnabled", "true", ORIGIN_IMPLIED);
-}
-
-bool topology_exceeds_port(const struct topology *t)
-{
-    return t->observers || t->tick_ms || t->port_base || t->settings.n || topology_has_groups(t) || t->listen ||
-           t->tls || t->sasl || t->kerberos || t->hostnames || t->imports;
 }
 
 bool topology_reconfigures(const struct topology *t)
@@ -339,30 +245,10 @@ void topology_load(struct topology *t, const char *dir)
 {
     char *path = xasprintf("%s/" TOPOLOGY_NOTE, dir);
     json_t *note = json_load_file(path, 0, NULL);
-    const json_t *sets = json_object_get(note, "set");
-    *t = (struct topology){.observers = (long)json_integer_value(json_object_get(note, "observers")),
-                           .tick_ms = (long)json_integer_value(json_object_get(note, "tick_ms")),
-                           .port_base = (long)json_integer_value(json_object_get(note, "port_base")),
-                           .first_port = (long)json_integer_value(json_object_get(note, "first_port")),
-                           .port_step = (long)json_integer_value(json_object_get(note, "port_step"))};
-    bool good = t->observers >= 0 && t->observers <= OBSERVERS_MOST && t->tick_ms >= 0 && t->tick_ms <= TICK_MOST_MS &&
-                t->port_base >= PORTS_AUTO && t->port_base <= PORT_BASE_MOST && t->first_port >= 0 &&
-                t->first_port <= UINT16_MAX && t->port_step >= 0 && t->port_step <= UINT16_MAX;
-    if (!good) *t = (struct topology){0};
-    const char *groups = json_string_value(json_object_get(note, "groups")),
-               *weights = json_string_value(json_object_get(note, "weights"));
-    if (good && groups) vote_list_parse_groups(&t->groups, groups);
-    if (good && weights) vote_list_parse_weights(&t->weights, weights);
-    const char *listen = json_string_value(json_object_get(note, "listen"));
-    if (good && listen && is_address(listen)) t->listen = xstrdup(listen);
+    *t = (struct topology){0};
+    bool good = topology_options_load(t, note);
     const char *release = json_string_value(json_object_get(note, "apache_release"));
     if (good && release && release_named(release)) t->release = xstrdup(release);
-    const char *tls = json_string_value(json_object_get(note, "tls"));
-    if (good && tls) take_tls(t, tls);
-    t->sasl = good && json_is_true(json_object_get(note, "sasl"));
-    t->kerberos = good && json_is_true(json_object_get(note, "kerberos"));
-    t->hostnames = good && json_is_true(json_object_get(note, "hostnames"));
-    t->imports = good && json_is_true(json_object_get(note, "imports"));
     json_int_t apaches = json_integer_value(json_object_get(note, "apaches"));
     if (good && apaches >= ENGINE_ALL && apaches <= MEMBERS_MOST) t->apaches = (int)apaches;
     if (good) load_members(t, json_object_get(note, "members"));
@@ -372,21 +258,12 @@ void topology_load(struct topology *t, const char *dir)
     t->has_leaving = json_is_integer(json_object_get(note, "leaving"));
     t->leaving = (int)json_integer_value(json_object_get(note, "leaving"));
     t->leaving_keeps_data = json_is_true(json_object_get(note, "leaving_keeps_data"));
-    for (size_t i = 0; good && i < json_array_size(sets); i++) {
-        const char *line = json_string_value(json_array_get(sets, i));
-        if (line) free(setting_map_take_option(&t->settings, line, ORIGIN_EARLIER_UP));
-    }
     json_decref(note);
     free(path);
 }
 
-/* The stored topology. The request `up` contains its options. */
+/* The fields of the stored topology beside those of topology_options_json(). */
 struct topology_note {
-    int64_t observers, tick_ms, port_base;
-    json_t *set;
-    int64_t first_port, port_step;
-    const char *groups, *weights, *listen, *tls;
-    bool sasl, kerberos, hostnames, imports;
     int64_t apaches;
     const char *apache_release;
     json_t *members;
@@ -394,25 +271,6 @@ struct topology_note {
     int64_t client_port_ids, leaving;
     bool leaving_keeps_data;
 };
-
-json_t *topology_options_json(const struct topology *t)
-{
-    char *groups = vote_list_groups_text(&t->groups), *weights = vote_list_weights_text(&t->weights);
-    json_t *note = OBJECT(topology_note, (observers, t->observers), (tick_ms, t->tick_ms), (port_base, t->port_base),
-                          (set, setting_map_json(&t->settings)));
-    if (t->first_port) FIELD_SET(note, topology_note, first_port, t->first_port);
-    if (t->port_step) FIELD_SET(note, topology_note, port_step, t->port_step);
-    FIELDS_SET(note, topology_note, (groups, groups), (weights, weights));
-    if (t->listen) FIELD_SET(note, topology_note, listen, t->listen);
-    if (t->tls) FIELD_SET(note, topology_note, tls, tls_mode_name(t->tls));
-    if (t->sasl) FIELD_SET(note, topology_note, sasl, true);
-    if (t->kerberos) FIELD_SET(note, topology_note, kerberos, true);
-    if (t->hostnames) FIELD_SET(note, topology_note, hostnames, true);
-    if (t->imports) FIELD_SET(note, topology_note, imports, true);
-    free(groups);
-    free(weights);
-    return note;
-}
 
 bool topology_store(const struct topology *t, const char *dir, char **why)
 {

@@ -15,6 +15,7 @@
 #include "launcher/cli/table.h"
 #include "launcher/cluster/engine_text.h"
 #include "launcher/cluster/members/kind.h"
+#include "launcher/cluster/topology_options.h"
 #include "launcher/cluster/view.h"
 #include "launcher/commands/up_private.h"
 #include "launcher/protocol/fields.h"
@@ -39,16 +40,14 @@ static const struct option_row option_rows[] = {
     OPT_FLAG("fast", &given.fast,
              "skip fsync (forceSync=no). Acknowledged writes can then be lost, but only if this machine loses power or "
              "its kernel crashes"),
-    PACE_OPTION(topology_take, &given.up.topology),
-    MEMBERS_OPTIONS(topology_take, &given.up.topology),
-    SERVER_OPTIONS(topology_take, &given.up.topology),
+    PACE_OPTION(&given.up.topology),
+    MEMBERS_OPTIONS(&given.up.topology),
+    SERVER_OPTIONS(&given.up.topology),
     OPT_TEXT("engine", "ENGINE", &given.engine,
              "server implementation: zkserver (default), apache ($ZOOKEEPER_HOME or Debian's package), or a release "
              "such as apache@3.10.0, which Maven downloads into $XDG_CACHE_HOME/pseudo-cluster. With apache:N, only "
              "the last N servers run Apache ZooKeeper"),
-    OPT_FLAG("import", &given.up.topology.imports,
-             "if Apache ZooKeeper has written the dataDirs of your configurations, run zkserver on a converted copy in "
-             "data/zooN.imported. Apache's files stay unchanged"),
+    IMPORT_OPTION(&given.up.topology),
     OPT_FLAG("defaults", &given.up.topology.resets, "do not reuse the options and the members of the previous `up`"),
     OPT_MS("timeout", &given.timeout_ms, "maximum time to wait until all servers serve (default: 30s)"),
     OPT_FLAG("f,foreground", &given.foreground,

@@ -13,6 +13,7 @@
 #include "launcher/cluster/setup/records/conf_files.h"
 #include "launcher/cluster/setup/records/made.h"
 #include "launcher/cluster/setup/setup.h"
+#include "launcher/cluster/topology_options.h"
 #include "launcher/protocol/fields.h"
 #include "launcher/supervisor/launch.h"
 #include "launcher/system/program.h"

@@ -6,6 +6,7 @@
 #include "base/xalloc.h"
 #include "launcher/cli/command.h"
 #include "launcher/cluster/engine_text.h"
+#include "launcher/cluster/topology_options.h"
 #include "launcher/system/program.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/terminal/wrap.h"
@@ -60,9 +61,9 @@ static const struct option_row option_rows[] = {
     OPT_FLAG("k,keep", &given.keep, "after a failure, keep the folder of its ensemble, and print its path"),
     OPT_NUMBER("n", "N", &servers, 1, MEMBERS_MOST, "number of servers (default: 3)"),
     TWIN_OPTIONS(&original, "FILE", "copy the members and settings of your own ensemble; see `up`"),
-    PACE_OPTION(topology_take, &given.ensemble.topology),
-    MEMBERS_OPTIONS(topology_take, &given.ensemble.topology),
-    SERVER_OPTIONS_WITH_TICK(topology_take, &given.ensemble.topology, "500ms"),
+    PACE_OPTION(&given.ensemble.topology),
+    MEMBERS_OPTIONS(&given.ensemble.topology),
+    SERVER_OPTIONS_WITH_TICK(&given.ensemble.topology, "500ms"),
     OPT_TEXT("engine", "ENGINE", &given.ensemble.engine, "the server implementation, as for `run` (default: zkserver)"),
     OPT_MS("start-timeout", &given.ensemble.timeout_ms,
            "maximum time to wait until all servers serve (default: 30s; 5m with Apache ZooKeeper)"),

@@ -6,6 +6,7 @@
 #include "base/text/typed.h"
 #include "base/xalloc.h"
 #include "launcher/cli/command.h"
+#include "launcher/cluster/topology_options.h"
 #include "launcher/system/capacity.h"
 #include "launcher/system/output_file.h"
 #include "launcher/system/text.h"
@@ -182,9 +183,9 @@ static const struct option_row option_rows[] = {
     OPT_FLAG("sandbox", &given.explore.setup.sandbox,
              "isolate each run, with a separate network, process ids and /tmp. The server of each run listens on "
              "localhost:2181 (Linux only)"),
-    TOPOLOGY_ROW(topology_take, &given.topology, 'p', PARAM_NUMBER, "port", "PORT",
+    TOPOLOGY_ROW(&given.topology, "port", PARAM_NUMBER, "PORT",
                  "use this fixed client port, for example 2181. Parallel runs then need --sandbox"),
-    SERVER_OPTIONS(topology_take, &given.topology),
+    SERVER_OPTIONS(&given.topology),
     /* without a help, because they are refused */
     OPT_OTHER("engine", "ENGINE", take_engine, NULL, NULL),
     OPT_OTHER("observers", "M", take_impossible, NULL, NULL),

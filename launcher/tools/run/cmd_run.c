@@ -13,6 +13,7 @@
 #include "launcher/cli/access.h"
 #include "launcher/cli/command.h"
 #include "launcher/cluster/engine_text.h"
+#include "launcher/cluster/topology_options.h"
 #include "launcher/cluster/view.h"
 #include "launcher/protocol/fields.h"
 #include "launcher/supervisor/cluster_handle.h"
@@ -77,9 +78,9 @@ static const struct option_row option_rows[] = {
     OPT_FLAG("sandbox", &given.sandbox,
              "run the command in a sandbox with its own network, process ids and /tmp. In the sandbox, zoo1 listens on "
              "localhost:2181 (Linux only)"),
-    PACE_OPTION(topology_take, &given.topology),
-    MEMBERS_OPTIONS(topology_take, &given.topology),
-    SERVER_OPTIONS(topology_take, &given.topology),
+    PACE_OPTION(&given.topology),
+    MEMBERS_OPTIONS(&given.topology),
+    SERVER_OPTIONS(&given.topology),
     OPT_TEXT(
         "engine", "ENGINE", &given.engine,
         "the server implementation: zkserver (built in), apache (Apache ZooKeeper), or a release such as "

@@ -15,6 +15,7 @@
 #include "launcher/cli/command.h"
 #include "launcher/cluster/cluster_status.h"
 #include "launcher/cluster/members/kind.h"
+#include "launcher/cluster/topology_options.h"
 #include "launcher/cluster/view.h"
 #include "launcher/protocol/fields.h"
 #include "launcher/supervisor/cluster_handle.h"
@@ -103,7 +104,7 @@ static const struct option_row option_rows[] = {
     OPT_TEXT("engine", "ENGINE", &given.engine,
              "the server implementation to test: zkserver (built in), apache (Apache ZooKeeper), or a release such as "
              "apache@3.10.0; see `up` (default: zkserver)"),
-    TOPOLOGY_ROW(topology_take, &given.settings, 'S', PARAM_TEXT, "set", "KEY=VALUE",
+    TOPOLOGY_ROW(&given.settings, "set", PARAM_TEXT, "KEY=VALUE",
                  "add this line to the zoo.cfg of every server; can be repeated", .repeats = true),
     OPT_NUMBER("jobs", "N", &given.jobs, 1, WORKERS_MOST,
                "number of ensembles that run in parallel (default: depends on the number of processors)"),

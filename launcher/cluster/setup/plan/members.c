@@ -11,6 +11,7 @@
 #include "launcher/cluster/network/hostnames.h"
 #include "launcher/cluster/security/security.h"
 #include "launcher/cluster/setup/plan/plan.h"
+#include "launcher/cluster/topology_options.h"
 
 /* --- one member --- */
 

@@ -5,6 +5,7 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/setup/conf_text.h"
 #include "launcher/cluster/setup/plan/plan.h"
+#include "launcher/cluster/topology_options.h"
 #include "launcher/system/secrets.h"
 #include "os/files/text.h"
 
@@ -17,13 +18,6 @@ enum { OPTIONS_SHOWN = 8 };
 static void add_flag(json_t *options, const char *name)
 {
     json_object_set_new(options, name, json_string(""));
-}
-
-/* Takes ownership of the value. Does nothing if it is NULL. */
-static void add_option(json_t *options, const char *name, char *value)
-{
-    if (value) json_object_set_new(options, name, json_sprintf(" %s", value));
-    free(value);
 }
 
 /* Adds the option that gives this setting. The value of --set is left out, because it can be a password. */
@@ -57,23 +51,11 @@ static bool has_restart_changes(const struct topology *t)
  * the other properties of the members are listed separately. */
 static json_t *options_of(const struct topology *t, const struct topology *planned)
 {
-    json_t *o = json_object();
+    json_t *o = topology_options_typed(t);
     bool only_ids = planned->keeps_only_ids, has_list = t->n_members && !only_ids;
     bool observers_are_listed = has_list && planned->n_members;
-    if (t->observers && !observers_are_listed) add_option(o, "--observers", xasprintf("%ld", t->observers));
-    if (t->first_port) add_option(o, "--port", xasprintf("%ld", t->first_port));
-    if (t->port_base == PORTS_AUTO) add_option(o, "--ports", xstrdup("auto"));
-    if (t->port_base > 0) add_option(o, "--ports", xasprintf("%ld", t->port_base));
-    if (t->tick_ms) add_option(o, "--tick", xasprintf("%ldms", t->tick_ms));
-    add_option(o, "--groups", vote_list_groups_text(&t->groups));
-    add_option(o, "--weights", vote_list_weights_text(&t->weights));
-    if (t->listen) add_option(o, "--listen", xstrdup(t->listen));
-    if (t->hostnames) add_flag(o, "--hostnames");
-    if (t->tls) json_object_set_new(o, "--tls", json_string(t->tls == TLS_MODE_REQUIRED ? "=required" : ""));
-    if (t->imports) add_flag(o, "--import");
-    if (t->sasl) add_flag(o, "--sasl");
-    if (t->kerberos) add_flag(o, "--kerberos");
-    if (t->apaches) add_option(o, "--engine", xstrdup("apache"));
+    if (observers_are_listed) json_object_del(o, "--observers");
+    if (t->apaches) json_object_set_new(o, "--engine", json_string(" apache"));
 
     if (has_list)
         add_flag(o, t->has_twin_members ? "the servers of the twin" : "the changes of `add`, `remove` and `restart`");
@@ -95,7 +77,6 @@ void plan_repeat_options(struct advice *up, struct bytes *omitted, const struct 
         else
             advice_add(up, "%s%s", name, value);
     }
-    if (t->port_step) advice_add(up, "--port-step %ld", t->port_step);
     json_decref(options);
 }
 

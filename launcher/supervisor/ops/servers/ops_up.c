@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "base/xalloc.h"
+#include "launcher/cluster/topology_options.h"
 #include "launcher/protocol/fields.h"
 #include "launcher/supervisor/losses/recovery.h"
 #include "launcher/supervisor/ops/op_jobs.h"

@@ -18,6 +18,7 @@
 #include "launcher/cluster/setup/clean/clean.h"
 #include "launcher/cluster/setup/records/made.h"
 #include "launcher/cluster/setup/setup.h"
+#include "launcher/cluster/topology_options.h"
 #include "launcher/cluster/votes.h"
 #include "launcher/history/disks/member_disks.h"
 #include "launcher/system/program.h"
@@ -576,10 +577,10 @@ TEST(a_session_id_is_hexadecimal_or_decimal)
 
 /* --- groups and weights --- */
 
-static bool takes(struct topology *t, int option, const char *value)
+static bool takes(struct topology *t, const char *option, const char *value)
 {
     free(why);
-    why = topology_take(&(struct option_row){.to = t, .code = option}, value);
+    why = topology_take(&(struct option_row){.to = t, .name = option}, value);
     return !why;
 }
 
@@ -595,7 +596,7 @@ TEST(groups_and_weights_are_read)
     struct topology t = {0};
     ck_vote(&t, 2, 0, 1);
     ck_assert(topology_fits(&t, 3, &why));
-    ck_assert(takes(&t, 'W', "3,0,5=2"));
+    ck_assert(takes(&t, "weights", "3,0,5=2"));
     ck_vote(&t, 1, 1, 3);
     ck_vote(&t, 2, 1, 0);
     ck_vote(&t, 3, 1, 1);
@@ -603,24 +604,24 @@ TEST(groups_and_weights_are_read)
     ck_assert(topology_fits(&t, 5, &why));
     ck_assert(!topology_fits(&t, 4, &why));
     ck_golden("groups and weights are read", why);
-    ck_assert(takes(&t, 'G', "1:4,2:3:5"));
+    ck_assert(takes(&t, "groups", "1:4,2:3:5"));
     ck_vote(&t, 4, 1, 1);
     ck_vote(&t, 5, 2, 2);
     ck_assert(topology_fits(&t, 5, &why));
     free(why);
     ck_assert(!topology_fits(&t, 6, &why));
     ck_golden("groups and weights are read 2", why);
-    ck_assert(takes(&t, 'G', "1:2,2:3"));
+    ck_assert(takes(&t, "groups", "1:2,2:3"));
     ck_assert(!topology_fits(&t, 3, &why));
     ck_golden("groups and weights are read 3", why);
-    ck_assert(takes(&t, 'G', "1:2,3") && takes(&t, 'W', "0,0,3=0"));
+    ck_assert(takes(&t, "groups", "1:2,3") && takes(&t, "weights", "0,0,3=0"));
     free(why);
     ck_assert(!topology_fits(&t, 3, &why));
     static const char *const bad[] = {"", "1:", ":1", "1,,2", "a", "256:1", "1:2,", "1;2", "1:99999"};
-    for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) ck_assert_msg(!takes(&t, 'G', bad[i]), "%s", bad[i]);
+    for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) ck_assert_msg(!takes(&t, "groups", bad[i]), "%s", bad[i]);
     static const char *const heavy[] = {"", "1,", "=1", "1=", "1=2=3", "-1", "1:2", "99999999"};
-    for (size_t i = 0; i < sizeof heavy / sizeof *heavy; i++) ck_assert_msg(!takes(&t, 'W', heavy[i]), "%s", heavy[i]);
-    ck_assert(!takes(&t, 'S', "group.1=1") && !takes(&t, 'S', "weight.1=1"));
+    for (size_t i = 0; i < sizeof heavy / sizeof *heavy; i++) ck_assert_msg(!takes(&t, "weights", heavy[i]), "%s", heavy[i]);
+    ck_assert(!takes(&t, "set", "group.1=1") && !takes(&t, "set", "weight.1=1"));
     topology_free(&t);
 }
 
@@ -629,7 +630,7 @@ TEST(a_topology_is_remembered)
 {
     struct topology t = {0}, again;
     ck_assert_int_eq(mkdir("run", 0700), 0);
-    ck_assert(takes(&t, 'G', "1:2,3") && takes(&t, 'W', "3=2") && takes(&t, 'X', "required") && takes(&t, 'Y', NULL));
+    ck_assert(takes(&t, "groups", "1:2,3") && takes(&t, "weights", "3=2") && takes(&t, "tls", "required") && takes(&t, "sasl", NULL));
     t.members = xcalloc(2, sizeof *t.members);
     t.members[0] = (struct member){.id = 1, .group = 1, .weight = 1};
     t.members[1] = (struct member){.id = 7, .observer = true, .engine = ENGINE_APACHE, .weight = 1};
