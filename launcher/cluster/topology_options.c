@@ -153,12 +153,13 @@ static char *add_pace(struct topology *t, const char *value)
     STORED_AS_NUMBER, FIELD_OF_TYPE(FIELD, long), .least = (LEAST), .most = (MOST), .takes = __VA_ARGS__
 #define AS_TEXT(FIELD, ...)                                                                                            \
     STORED_AS_TEXT, .key = #FIELD, .parse = parse_##FIELD, .format = format_##FIELD, .takes = __VA_ARGS__
-#define AS_SETTING(FUNCTION) STORED_AS_SETTING, .add = (FUNCTION)
+#define AS_SETTING(FUNCTION)               STORED_AS_SETTING, .add = (FUNCTION)
 #define STORED_ROW(TO, STORAGE, NAME, ...) {NAME, STORAGE}
 
 static const struct stored_option stored_options[] = {MEMBERS_OPTION_ROWS(STORED_ROW, ),
                                                       SERVER_OPTION_ROWS(STORED_ROW, , ""),
-                                                      PACE_OPTION_ROWS(STORED_ROW, ), IMPORT_OPTION_ROWS(STORED_ROW, ),
+                                                      PACE_OPTION_ROWS(STORED_ROW, ),
+                                                      IMPORT_OPTION_ROWS(STORED_ROW, ),
                                                       {}};
 
 /* Returns false if the value is invalid. value: NULL if the option was given without one. */

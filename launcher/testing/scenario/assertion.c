@@ -28,6 +28,16 @@
 #include "launcher/testing/scenario/condition_private.h"
 #include "os/clock.h"
 
+/* The parameters of each function that a row of condition_list.h names as its check. Such a function returns what
+ * condition_check() does. */
+struct check {
+    struct globals *g;
+    struct condition *w;
+    const struct cluster_status *cluster; /* NULL if the row needs only events */
+    struct assertion *a;
+    char **why;
+};
+
 /* --- comparison --- */
 
 static void judge_number(const struct condition *w, struct assertion *a, int64_t is)
@@ -162,23 +172,25 @@ static int64_t last_outage(const struct incident *all, size_t n)
     return n > 0 ? outage_of(&all[n - 1]) : 0;
 }
 
-static int check_leader_changes(struct globals *g, struct condition *w, struct assertion *a, char **why)
+static int check_leader_changes(const struct check *c)
 {
     struct measured m;
-    int code = with_incidents(g, leader_changes, &m, why);
+    int code = with_incidents(c->g, leader_changes, &m, c->why);
     if (code) return code;
 
-    judge_number(w, a, m.is);
-    if (m.is_in_outage && !is_decided(w, m.is, INT64_MAX))
-        a->warning = "writes are unavailable, so an election may still follow. To include it, use `wait leader` first";
+    judge_number(c->w, c->a, m.is);
+    if (m.is_in_outage && !is_decided(c->w, m.is, INT64_MAX))
+        c->a->warning =
+            "writes are unavailable, so an election may still follow. To include it, use `wait leader` first";
     return EXIT_DONE;
 }
 
-static int check_outage(struct globals *g, struct condition *w, struct assertion *a, char **why)
+static int judge_outage(struct globals *g, int64_t (*measure)(const struct incident *, size_t), struct condition *w,
+                        struct assertion *a, char **why)
 {
     struct measured m;
     struct bytes text = {0};
-    int code = with_incidents(g, w->id == CONDITION_OUTAGE ? longest_outage : last_outage, &m, why);
+    int code = with_incidents(g, measure, &m, why);
     if (code) return code;
     if (m.is == OUTAGE_UNKNOWN) {
         *why = xstrdup(
@@ -204,6 +216,16 @@ static int check_outage(struct globals *g, struct condition *w, struct assertion
     a->is = bytes_text(&text);
     judge_number(w, a, m.is);
     return EXIT_DONE;
+}
+
+static int check_longest_outage(const struct check *c)
+{
+    return judge_outage(c->g, longest_outage, c->w, c->a, c->why);
+}
+
+static int check_last_outage(const struct check *c)
+{
+    return judge_outage(c->g, last_outage, c->w, c->a, c->why);
 }
 
 /* --- assertions about the status --- */
@@ -241,46 +263,76 @@ static bool is_known_server(struct globals *g, const struct cluster_status *clus
     return is_known;
 }
 
-/* Checks `leader`, `epoch` and `writes`, whose values come from the leader. */
-static int check_leader(struct globals *g, struct condition *w, const struct cluster_status *cluster,
-                        struct assertion *a, char **why)
+/* Returns EXIT_FAILED if there is a leader that does not answer, because its values may be outdated. */
+static int require_leaders_answer(const struct check *c)
 {
-    const struct server_status *leader = cluster_status_server(cluster, cluster->leader);
-    if (leader && leader->state == SERVER_SILENT) return fail_for_silence(leader, a, why);
+    const struct server_status *leader = cluster_status_server(c->cluster, c->cluster->leader);
+    return leader && leader->state == SERVER_SILENT ? fail_for_silence(leader, c->a, c->why) : EXIT_DONE;
+}
 
-    if (w->id == CONDITION_WRITES) {
-        judge_word(w, a, cluster->stopped_us == 0, writes_name(cluster->stopped_us == 0));
-    } else if (w->id == CONDITION_EPOCH && cluster->leader != NO_SERVER) {
-        judge_number(w, a, cluster->epoch);
-    } else if (w->id == CONDITION_EPOCH) {
-        *why = xstrdup("the condition cannot be checked, because there is no leader");
-        a->is_transient = true;
-        return EXIT_FAILED;
-    } else if (w->relation == RELATION_OTHER && w->value.number != NO_SERVER &&
-               !is_known_server(g, cluster, w->value.number)) {
-        /* `wait leader = zoo4` may precede `add`, but the opposite could never fail. */
-        *why = xasprintf("there is no server %s", w->text);
-        return EXIT_REFUSED;
-    } else {
-        a->is = cluster->leader != NO_SERVER ? xasprintf("zoo%" PRId64, cluster->leader) : xstrdup("none");
-        judge_number(w, a, cluster->leader);
-        if (cluster->leader == NO_SERVER && w->relation == RELATION_OTHER)
-            a->warning = "there is no leader. To check for a new leader, use `wait leader` first: "
-                         "wait(\"leader\") or untilLeader() in a fixture";
-    }
+static int check_writes(const struct check *c)
+{
+    int code = require_leaders_answer(c);
+    if (code) return code;
+
+    bool are_available = c->cluster->stopped_us == 0;
+    judge_word(c->w, c->a, are_available, writes_name(are_available));
     return EXIT_DONE;
 }
 
-/* Checks `serving` and `running`. */
-static int check_servers(struct condition *w, const struct cluster_status *cluster, struct assertion *a, char **why)
+static int check_epoch(const struct check *c)
+{
+    int code = require_leaders_answer(c);
+    if (code) return code;
+
+    if (c->cluster->leader == NO_SERVER) {
+        *c->why = xstrdup("the condition cannot be checked, because there is no leader");
+        c->a->is_transient = true;
+        return EXIT_FAILED;
+    }
+    judge_number(c->w, c->a, c->cluster->epoch);
+    return EXIT_DONE;
+}
+
+static int check_leader(const struct check *c)
+{
+    int code = require_leaders_answer(c);
+    if (code) return code;
+
+    /* `wait leader = zoo4` may precede `add`, but the opposite could never fail. */
+    const struct condition *w = c->w;
+    bool excludes_server = w->relation == RELATION_OTHER && w->value.number != NO_SERVER;
+    if (excludes_server && !is_known_server(c->g, c->cluster, w->value.number)) {
+        *c->why = xasprintf("there is no server %s", w->text);
+        return EXIT_REFUSED;
+    }
+
+    int64_t leader = c->cluster->leader;
+    c->a->is = leader != NO_SERVER ? xasprintf("zoo%" PRId64, leader) : xstrdup("none");
+    judge_number(w, c->a, leader);
+    if (leader == NO_SERVER && w->relation == RELATION_OTHER)
+        c->a->warning = "there is no leader. To check for a new leader, use `wait leader` first: "
+                        "wait(\"leader\") or untilLeader() in a fixture";
+    return EXIT_DONE;
+}
+
+static int check_running(const struct check *c)
+{
+    int64_t running = 0;
+    servers_each(server, c->cluster) {
+        bool has_process = c->cluster->attached ? server->state != SERVER_UNREACHABLE : server->pid != 0;
+        running += has_process && server->state != SERVER_PAUSED;
+    }
+    judge_number(c->w, c->a, running);
+    return EXIT_DONE;
+}
+
+static int check_serving(const struct check *c)
 {
     const struct server_status *silent = NULL;
     int64_t least = 0, n_silent = 0;
-    servers_each(server, cluster) {
-        bool has_process = cluster->attached ? server->state != SERVER_UNREACHABLE : server->pid != 0;
-        if (w->id == CONDITION_RUNNING) {
-            least += has_process && server->state != SERVER_PAUSED;
-        } else if (server->state == SERVER_SILENT) {
+    servers_each(server, c->cluster) {
+        if (server->state == SERVER_SILENT) {
             silent = server;
             n_silent++;
         } else {
@@ -288,52 +340,69 @@ static int check_servers(struct condition *w, const struct cluster_status *clust
         }
     }
 
-    if (silent && !is_decided(w, least, least + n_silent)) return fail_for_silence(silent, a, why);
-    if (silent) a->is = xasprintf("at least %" PRId64, least);
-    judge_number(w, a, least);
+    if (silent && !is_decided(c->w, least, least + n_silent)) return fail_for_silence(silent, c->a, c->why);
+    if (silent) c->a->is = xasprintf("at least %" PRId64, least);
+    judge_number(c->w, c->a, least);
     return EXIT_DONE;
 }
 
-static int check_lost_writes(struct condition *w, const struct cluster_status *cluster, struct assertion *a, char **why)
+static int check_lost_writes(const struct check *c)
 {
+    const struct cluster_status *cluster = c->cluster;
+    struct assertion *a = c->a;
     int64_t least = cluster->lost.count;
-    if (!cluster->lost.is_exact && !is_decided(w, least, INT64_MAX)) {
+    if (!cluster->lost.is_exact && !is_decided(c->w, least, INT64_MAX)) {
         const char *reason =
             "the files and answers of the servers do not prove it (docs/reference/storage.md, \"Lost writes\")";
         if (cluster->lost.is_pending)
             reason = "a disk has been emptied or replaced, and no leader has been elected since";
         if (cluster->attached) reason = "the ensemble is attached";
-        *why = xasprintf("the condition cannot be checked, because the number of lost writes is unknown: %s", reason);
+        *c->why =
+            xasprintf("the condition cannot be checked, because the number of lost writes is unknown: %s", reason);
         a->is_transient = cluster->lost.is_pending;
         return EXIT_FAILED;
     }
 
     if (!cluster->lost.is_exact) a->is = xasprintf("at least %" PRId64, least);
-    judge_number(w, a, least);
+    judge_number(c->w, a, least);
     const json_t *last = json_array_get(cluster->lost.losses, json_array_size(cluster->lost.losses) - 1);
     if (last && !a->holds) a->hint = xasprintf("The last loss: %s", FIELD(last, status_loss, text));
     return EXIT_DONE;
 }
 
-static const struct server_status *server_named(const struct cluster_status *cluster, const char *name)
+/* Returns the server that the condition names, or NULL with *why. */
+static const struct server_status *subject_server(const struct check *c)
 {
-    const char *id = strncmp(name, "zoo", 3) == 0 ? name + 3 : name;
-    servers_each(server, cluster)
+    const struct condition *w = c->w;
+    const char *id = strncmp(w->of, "zoo", 3) == 0 ? w->of + 3 : w->of;
+    servers_each(server, c->cluster)
         if (strcmp(server->name + strlen("zoo"), id) == 0) return server;
+
+    enum relation relation;
+    if (relation_parse(w->of, &relation))
+        *c->why = condition_needs_server(w->kind, relation, w->text ? w->text : "");
+    else
+        *c->why = xasprintf("there is no server %s", w->of);
     return NULL;
 }
 
-/* Checks `role` and `state`. */
-static int check_state(struct condition *w, const struct server_status *server, struct assertion *a, char **why)
+static int check_state(const struct check *c)
 {
-    if (w->id == CONDITION_STATE) {
-        a->is = xstrdup(server->state_field);
-        a->holds = value_is_state_of(&w->value, server) == (w->relation == RELATION_EQUAL);
-        return EXIT_DONE;
-    }
+    const struct server_status *server = subject_server(c);
+    if (!server) return EXIT_REFUSED;
 
-    if (server->state == SERVER_SILENT) return fail_for_silence(server, a, why);
-    judge_word(w, a, server->role, role_name(server->role));
+    c->a->is = xstrdup(server->state_field);
+    c->a->holds = value_is_state_of(&c->w->value, server) == (c->w->relation == RELATION_EQUAL);
+    return EXIT_DONE;
+}
+
+static int check_role(const struct check *c)
+{
+    const struct server_status *server = subject_server(c);
+    if (!server) return EXIT_REFUSED;
+    if (server->state == SERVER_SILENT) return fail_for_silence(server, c->a, c->why);
+
+    judge_word(c->w, c->a, server->role, role_name(server->role));
     return EXIT_DONE;
 }
 
@@ -446,18 +515,19 @@ static void judge_znode(const struct condition *w, struct assertion *a, const st
     }
 }
 
-static int check_znode(struct globals *g, struct condition *w, const struct cluster_status *cluster,
-                       struct assertion *a, char **why)
+static int check_znode(const struct check *c)
 {
+    struct condition *w = c->w;
+    struct assertion *a = c->a;
     enum data_need needs = w->id == CONDITION_ZNODE ? NEEDS_SHORT_DATA : NEEDS_NO_DATA;
     if (compares_data(w)) needs = NEEDS_ALL_DATA;
 
-    const struct znode_value *znode = znode_read(&w->znode, g, cluster, w->of, needs, w->until_us, why);
+    const struct znode_value *znode = znode_read(&w->znode, c->g, c->cluster, w->of, needs, w->until_us, c->why);
     if (!znode) return EXIT_FAILED;
     judge_znode(w, a, znode);
 
     if (a->holds && w->id == CONDITION_ZNODE && w->options.is_awaited) {
-        a->hint = former_owner_text(g, cluster, znode->owner, &a->former_owner_ms);
+        a->hint = former_owner_text(c->g, c->cluster, znode->owner, &a->former_owner_ms);
         a->holds = !a->hint;
     }
     return EXIT_DONE;
@@ -505,35 +575,67 @@ static int judge_counting(const struct condition *w, struct assertion *a, const 
     return explain_unknown(code, why);
 }
 
-static int check_usage(struct globals *g, struct condition *w, const struct cluster_status *cluster,
-                       struct assertion *a, char **why)
+static int check_usage(const struct check *c)
 {
     struct cluster_handle ensemble;
-    int code = cluster_handle_locate(&ensemble, g);
+    int code = cluster_handle_locate(&ensemble, c->g);
     if (code) return code;
 
     struct usage_count count;
-    code = usage_count(&count, &w->filter, &ensemble, cluster, why);
-    code = judge_counting(w, a, &count, code, why);
+    code = usage_count(&count, &c->w->filter, &ensemble, c->cluster, c->why);
+    code = judge_counting(c->w, c->a, &count, code, c->why);
     usage_count_free(&count);
     cluster_handle_close(&ensemble);
     return code;
+}
+
+static int check_sessions(const struct check *c)
+{
+    const struct server_status *server = subject_server(c);
+    if (!server) return EXIT_REFUSED;
+
+    c->w->filter = (struct usage_filter){USAGE_CONNECTION, .server = server->id};
+    return check_usage(c);
 }
 
 /* --- assertions about the time since a mark --- */
 
 static bool is_about_past(const struct condition *w)
 {
-    return w->is_always || w->id == CONDITION_EXPIRATIONS || w->id == CONDITION_WRITES_WITHOUT_LOCK;
+    return w->is_always || w->kind->is_about_past;
 }
 
-static enum truth judge_observed(const void *condition, const struct observed *value)
+/* Runs a check that reads the transactions since the mark of the condition. */
+static int with_past(const struct check *c,
+                     int (*check)(struct condition *, const struct past *, struct assertion *, char **))
+{
+    struct cluster_handle ensemble;
+    int code = cluster_handle_locate(&ensemble, c->g);
+    if (code) return code;
+
+    const struct past past = {c->g, &ensemble, c->cluster, c->w->filter.mark, c->w->until_us};
+    code = check(c->w, &past, c->a, c->why);
+    cluster_handle_close(&ensemble);
+    return code;
+}
+
+static enum truth judge_past_znode(const void *condition, const struct observed *value)
+{
+    return znode_holds(condition, &value->znode) ? TRUTH_YES : TRUTH_NO;
+}
+
+static enum truth judge_past_count(const void *condition, const struct observed *value)
 {
     const struct condition *w = condition;
-    if (w->id != CONDITION_EPHEMERALS) return znode_holds(w, &value->znode) ? TRUTH_YES : TRUTH_NO;
     if (!is_decided(w, value->least, value->most)) return TRUTH_UNKNOWN;
     return relation_holds(w->relation, value->least, w->value.number) ? TRUTH_YES : TRUTH_NO;
 }
+
+static enum truth (*const judges[CONDITIONS])(const void *condition, const struct observed *value) = {
+#define CONDITION(...)
+#define LASTING_CONDITION(ID, CHECK, JUDGE, ...) [CONDITION_##ID] = &JUDGE,
+#include "launcher/testing/scenario/condition_list.h"
+};
 
 static int check_always(struct condition *w, const struct past *past, struct assertion *a, char **why)
 {
@@ -543,11 +645,11 @@ static int check_always(struct condition *w, const struct past *past, struct ass
     }
 
     struct always_result result;
-    int code = always_check(&result, past, &(struct always_query){w->of, &w->filter, judge_observed, w}, why);
+    int code = always_check(&result, past, &(struct always_query){w->of, &w->filter, judges[w->id], w}, why);
     const struct usage_count count = {result.value.least, result.value.most,
                                       .doubt = "the process of a session is unknown"};
-    if (code == EXIT_DONE && w->id == CONDITION_EPHEMERALS) judge_count(w, a, &count);
-    if (code == EXIT_DONE && w->id != CONDITION_EPHEMERALS) judge_znode(w, a, &result.value.znode);
+    if (code == EXIT_DONE && w->kind->counts) judge_count(w, a, &count);
+    if (code == EXIT_DONE && !w->kind->counts) judge_znode(w, a, &result.value.znode);
     if (compares_data(w) && w->relation == RELATION_OTHER && result.was_absent)
         a->warning = "the znode has been absent. To check that it existed, use `always znode` without a value";
     if (code == EXIT_DONE && !a->holds) {
@@ -558,36 +660,46 @@ static int check_always(struct condition *w, const struct past *past, struct ass
     return explain_unknown(code, why);
 }
 
-/* Checks `expirations` and `writes-without-lock`. */
-static int check_violations(struct condition *w, const struct past *past, struct assertion *a, char **why)
+/* Judges a count of violations, which has ended with this exit code. Frees the count and the first violation. */
+static int judge_violations(const struct condition *w, const struct past *past, struct usage_count *count,
+                            struct counterexample *first, int code, struct assertion *a, char **why)
 {
-    struct usage_count count;
-    struct counterexample first;
-    int code = w->id == CONDITION_EXPIRATIONS ? expirations_count(&count, &first, past, w->filter.client, why)
-                                              : unlocked_writes_count(&count, &first, past, w->of, w->filter.lock, why);
-    code = judge_counting(w, a, &count, code, why);
+    code = judge_counting(w, a, count, code, why);
 
     /* The number cannot decrease. If it is too small, the first violation explains nothing. */
-    bool wants_more = w->relation == RELATION_OTHER || w->relation == RELATION_MORE || count.least < w->value.number;
+    bool wants_more = w->relation == RELATION_OTHER || w->relation == RELATION_MORE || count->least < w->value.number;
     a->is_final = code == EXIT_DONE && !a->holds && !wants_more;
-    if (a->is_final && first.kind == COUNTEREXAMPLE_EXPIRY) expiry_find_zxid(&first, past);
-    if (a->is_final && first.kind != COUNTEREXAMPLE_NONE) a->story = counterexample_story(&first, past, &a->violation);
-    counterexample_free(&first);
-    usage_count_free(&count);
+    if (a->is_final && first->kind == COUNTEREXAMPLE_EXPIRY) expiry_find_zxid(first, past);
+    if (a->is_final && first->kind != COUNTEREXAMPLE_NONE) a->story = counterexample_story(first, past, &a->violation);
+    counterexample_free(first);
+    usage_count_free(count);
     return code;
 }
 
-static int check_past(struct globals *g, struct condition *w, const struct cluster_status *cluster, struct assertion *a,
-                      char **why)
+static int count_expirations(struct condition *w, const struct past *past, struct assertion *a, char **why)
 {
-    struct cluster_handle ensemble;
-    int code = cluster_handle_locate(&ensemble, g);
-    if (code) return code;
+    struct usage_count count;
+    struct counterexample first;
+    int code = expirations_count(&count, &first, past, w->filter.client, why);
+    return judge_violations(w, past, &count, &first, code, a, why);
+}
 
-    const struct past past = {g, &ensemble, cluster, w->filter.mark, w->until_us};
-    code = w->is_always ? check_always(w, &past, a, why) : check_violations(w, &past, a, why);
-    cluster_handle_close(&ensemble);
-    return code;
+static int check_expirations(const struct check *c)
+{
+    return with_past(c, count_expirations);
+}
+
+static int count_unlocked_writes(struct condition *w, const struct past *past, struct assertion *a, char **why)
+{
+    struct usage_count count;
+    struct counterexample first;
+    int code = unlocked_writes_count(&count, &first, past, w->of, w->filter.lock, why);
+    return judge_violations(w, past, &count, &first, code, a, why);
+}
+
+static int check_unlocked_writes(const struct check *c)
+{
+    return with_past(c, count_unlocked_writes);
 }
 
 /* --- the znodes of crashed clients --- */
@@ -635,23 +747,11 @@ static void warn_of_crashed_owners(struct globals *g, const struct condition *w,
 
 /* --- the check for each condition --- */
 
-static int check_server(struct globals *g, struct condition *w, const struct cluster_status *cluster,
-                        struct assertion *a, char **why)
-{
-    const struct server_status *server = server_named(cluster, w->of);
-    if (!server) {
-        enum relation relation;
-        if (relation_parse(w->of, &relation))
-            *why = condition_needs_server(w->kind, relation, w->text ? w->text : "");
-        else
-            *why = xasprintf("there is no server %s", w->of);
-        return EXIT_REFUSED;
-    }
-    if (w->id != CONDITION_SESSIONS) return check_state(w, server, a, why);
-
-    w->filter = (struct usage_filter){USAGE_CONNECTION, .server = server->id};
-    return check_usage(g, w, cluster, a, why);
-}
+static int (*const checks[CONDITIONS])(const struct check *c) = {
+#define CONDITION(ID, CHECK, ...)         &CHECK,
+#define LASTING_CONDITION(ID, CHECK, ...) &CHECK,
+#include "launcher/testing/scenario/condition_list.h"
+};
 
 /* Returns true if zoo0 can exist. Only the user's own configurations contain the id 0. */
 static bool can_have_zoo0(const struct globals *g)
@@ -672,29 +772,15 @@ static int check(struct globals *g, struct condition *w, struct assertion *a, ch
         return EXIT_USAGE;
     }
 
-    /* The event log can be read after the cluster has stopped. */
-    if (w->id == CONDITION_LEADER_CHANGES) return check_leader_changes(g, w, a, why);
-    if (w->id == CONDITION_OUTAGE || w->id == CONDITION_LAST_OUTAGE) return check_outage(g, w, a, why);
+    if (w->kind->needs_only_events) return checks[w->id](&(struct check){g, w, NULL, a, why});
 
     int code;
     json_t *end = ask_status(g, &code);
     if (!end) return code;
 
     const struct cluster_status cluster = cluster_status_in(end);
-    if (is_about_past(w))
-        code = check_past(g, w, &cluster, a, why);
-    else if (w->kind->subject == SUBJECT_SERVER)
-        code = check_server(g, w, &cluster, a, why);
-    else if (w->kind->subject == SUBJECT_ZNODE)
-        code = check_znode(g, w, &cluster, a, why);
-    else if (w->kind->counts)
-        code = check_usage(g, w, &cluster, a, why);
-    else if (w->id == CONDITION_LOST_WRITES)
-        code = check_lost_writes(w, &cluster, a, why);
-    else if (w->id == CONDITION_SERVING || w->id == CONDITION_RUNNING)
-        code = check_servers(w, &cluster, a, why);
-    else
-        code = check_leader(g, w, &cluster, a, why);
+    const struct check c = {g, w, &cluster, a, why};
+    code = w->is_always ? with_past(&c, check_always) : checks[w->id](&c);
 
     if (code == EXIT_DONE && a->holds && is_about_znodes(w)) warn_of_crashed_owners(g, w, &cluster, a);
     json_decref(end);

@@ -11,48 +11,10 @@
 #include "launcher/terminal/typed_path.h"
 #include "wire/proto.h"
 
-enum { OF_USAGE = CLIENT_FILTERS | FILTER_BIT(FILTER_PATH) | FILTER_BIT(FILTER_OWNER) };
-
 const struct condition_row condition_rows[CONDITIONS] = {
-    [CONDITION_LEADER_CHANGES] = {"leader-changes", "= 1", VALUE_NUMBER,
-                                  .help = "leader changes since `up` or `reset`"},
-    [CONDITION_OUTAGE] = {"outage", "'<' 200ms", VALUE_DURATION,
-                          .help = "longest write outage since `up` or `reset`, or 0"},
-    [CONDITION_LAST_OUTAGE] = {"last-outage", "'<' 200ms", VALUE_DURATION, .help = "latest outage"},
-    [CONDITION_WRITES] = {"writes", "= available", VALUE_WRITES, .help = "whether writes are available or unavailable"},
-    [CONDITION_LOST_WRITES] = {"lost-writes", "= 0", VALUE_NUMBER,
-                               .help = "number of acknowledged writes that a later leader lacked, since `reset`"},
-    [CONDITION_SERVING] = {"serving", "= 3", VALUE_NUMBER, .help = "number of servers that serve clients"},
-    [CONDITION_RUNNING] =
-        {"running", "= 3", VALUE_NUMBER, .is_always_known = true,
-         .help = "number of running servers that are not paused; after `attach`, number of servers that answer"},
-    [CONDITION_LEADER] = {"leader", "= zoo2", VALUE_LEADER, .help = "name of the leader, or none"},
-    [CONDITION_EPOCH] = {"epoch", "'>' 1", VALUE_NUMBER, .help = "epoch of the leader"},
-    [CONDITION_STATE] = {"state", "zoo1 = serving", VALUE_STATE, SUBJECT_SERVER, .is_always_known = true,
-                         .help = "state in `status`; `crashed` matches any exit code or signal"},
-    [CONDITION_ROLE] = {"role", "zoo1 = follower", VALUE_ROLE, SUBJECT_SERVER, .help = "role of a server"},
-    [CONDITION_SESSIONS] = {"sessions", "zoo1 = 2", VALUE_NUMBER, SUBJECT_SERVER,
-                            .help = "number of sessions on a server"},
-    [CONDITION_ZNODE] =
-        {"znode", "/a = x", VALUE_DATA, SUBJECT_ZNODE, .can_be_always = true,
-         .help = "data of a znode. `znode /a` checks that it exists, and `znode /a = absent` that it does not"},
-    [CONDITION_CHILDREN] = {"children", "/a = 3", VALUE_NUMBER, SUBJECT_ZNODE, .can_be_always = true,
-                            .help = "number of children"},
-    [CONDITION_WATCHES] = {"watches", "= 0", VALUE_NUMBER, .counts = USAGE_WATCH,
-                           .filters = OF_USAGE | FILTER_BIT(FILTER_TYPE),
-                           .help = "number of watches of the live sessions"},
-    [CONDITION_EPHEMERALS] = {"ephemerals", "= 0", VALUE_NUMBER, .counts = USAGE_EPHEMERAL, .filters = OF_USAGE,
-                              .can_be_always = true, .help = "number of ephemeral znodes"},
-    [CONDITION_REQUESTS] = {"requests", "'<' 100", VALUE_NUMBER, .counts = USAGE_REQUESTS,
-                            .filters = OF_USAGE | FILTER_BIT(FILTER_TYPE) | FILTER_BIT(FILTER_SINCE),
-                            .help = "number of requests since `up` or `reset`"},
-    [CONDITION_EXPIRATIONS] = {"expirations", "= 0", VALUE_NUMBER, .filters = CLIENT_FILTERS | FILTER_BIT(FILTER_SINCE),
-                               .help = "number of sessions of clients that have expired since `up` or `reset`"},
-    [CONDITION_WRITES_WITHOUT_LOCK] = {"writes-without-lock", "/a lock:/b = 0", VALUE_NUMBER, SUBJECT_ZNODE,
-                                       .filters = FILTER_BIT(FILTER_LOCK) | FILTER_BIT(FILTER_SINCE),
-                                       .has_descendants = true,
-                                       .help = "number of writes to a znode and its descendants since `up` or `reset`, "
-                                               "by sessions that did not own the lock"},
+#define CONDITION(ID, CHECK, ...)                {__VA_ARGS__},
+#define LASTING_CONDITION(ID, CHECK, JUDGE, ...) {__VA_ARGS__, .can_be_always = true},
+#include "launcher/testing/scenario/condition_list.h"
 };
 
 static const struct filter_row {

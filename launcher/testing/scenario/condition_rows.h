@@ -1,5 +1,5 @@
 /* Describes each condition and each filter once, with its types. The parser, the help of `assert` and the generated
- * methods of the fixtures come from these rows. Pure. */
+ * methods of the fixtures come from these rows. condition_list.h lists the conditions. Pure. */
 #ifndef LAUNCHER_CONDITION_ROWS_H
 #define LAUNCHER_CONDITION_ROWS_H
 
@@ -34,7 +34,8 @@ enum filter_id {
 #define FILTER_BIT(id) (1u << (id))
 enum {
     ALL_FILTERS = FILTER_BIT(FILTERS) - 1,
-    CLIENT_FILTERS = FILTER_BIT(FILTER_SESSION) | FILTER_BIT(FILTER_CLIENT) | FILTER_BIT(FILTER_SERVICE)
+    CLIENT_FILTERS = FILTER_BIT(FILTER_SESSION) | FILTER_BIT(FILTER_CLIENT) | FILTER_BIT(FILTER_SERVICE),
+    USAGE_FILTERS = CLIENT_FILTERS | FILTER_BIT(FILTER_PATH) | FILTER_BIT(FILTER_OWNER)
 };
 
 /* Returns the filter that a word such as "type:get" or "/a" begins with, and its value in *value, which points into the
@@ -62,25 +63,9 @@ struct filter_type filter_type_at(enum usage_kind counts, size_t index);
 /* --- conditions --- */
 
 enum condition_id {
-    CONDITION_LEADER_CHANGES,
-    CONDITION_OUTAGE,
-    CONDITION_LAST_OUTAGE,
-    CONDITION_WRITES,
-    CONDITION_LOST_WRITES,
-    CONDITION_SERVING,
-    CONDITION_RUNNING,
-    CONDITION_LEADER,
-    CONDITION_EPOCH,
-    CONDITION_STATE,
-    CONDITION_ROLE,
-    CONDITION_SESSIONS,
-    CONDITION_ZNODE,
-    CONDITION_CHILDREN,
-    CONDITION_WATCHES,
-    CONDITION_EPHEMERALS,
-    CONDITION_REQUESTS,
-    CONDITION_EXPIRATIONS,
-    CONDITION_WRITES_WITHOUT_LOCK,
+#define CONDITION(ID, ...)         CONDITION_##ID,
+#define LASTING_CONDITION(ID, ...) CONDITION_##ID,
+#include "launcher/testing/scenario/condition_list.h"
     CONDITIONS
 };
 
@@ -99,6 +84,8 @@ struct condition_row {
     bool has_descendants;   /* SUBJECT_ZNODE includes the znodes below it */
     bool can_be_always;     /* the word ALWAYS can precede it, which adds FILTER_SINCE */
     bool is_always_known;   /* the supervisor has the value without the help of a server or a file */
+    bool is_about_past;     /* it counts what has happened since a mark */
+    bool needs_only_events; /* it needs no status, so it can be checked after the cluster has stopped */
     const char *help;
 };
 

@@ -620,7 +620,8 @@ TEST(groups_and_weights_are_read)
     static const char *const bad[] = {"", "1:", ":1", "1,,2", "a", "256:1", "1:2,", "1;2", "1:99999"};
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) ck_assert_msg(!takes(&t, "groups", bad[i]), "%s", bad[i]);
     static const char *const heavy[] = {"", "1,", "=1", "1=", "1=2=3", "-1", "1:2", "99999999"};
-    for (size_t i = 0; i < sizeof heavy / sizeof *heavy; i++) ck_assert_msg(!takes(&t, "weights", heavy[i]), "%s", heavy[i]);
+    for (size_t i = 0; i < sizeof heavy / sizeof *heavy; i++)
+        ck_assert_msg(!takes(&t, "weights", heavy[i]), "%s", heavy[i]);
     ck_assert(!takes(&t, "set", "group.1=1") && !takes(&t, "set", "weight.1=1"));
     topology_free(&t);
 }
@@ -630,7 +631,8 @@ TEST(a_topology_is_remembered)
 {
     struct topology t = {0}, again;
     ck_assert_int_eq(mkdir("run", 0700), 0);
-    ck_assert(takes(&t, "groups", "1:2,3") && takes(&t, "weights", "3=2") && takes(&t, "tls", "required") && takes(&t, "sasl", NULL));
+    ck_assert(takes(&t, "groups", "1:2,3") && takes(&t, "weights", "3=2") && takes(&t, "tls", "required") &&
+              takes(&t, "sasl", NULL));
     t.members = xcalloc(2, sizeof *t.members);
     t.members[0] = (struct member){.id = 1, .group = 1, .weight = 1};
     t.members[1] = (struct member){.id = 7, .observer = true, .engine = ENGINE_APACHE, .weight = 1};
