@@ -626,6 +626,34 @@ TEST(groups_and_weights_are_read)
     topology_free(&t);
 }
 
+/* Each given option is stored, loaded, and printed as it was typed. */
+TEST(each_option_survives_its_file)
+{
+    static const char *const given[][3] = {{"observers", "2", " 2"},         {"port", "3000", " 3000"},
+                                           {"port-step", "5", " 5"},         {"tick", "2s", " 2000ms"},
+                                           {"groups", "1:2,3", " 1:2,3"},    {"listen", "127.0.0.1", " 127.0.0.1"},
+                                           {"tls", "required", "=required"}, {"kerberos", NULL, ""}};
+    struct topology t = {0}, again = {0};
+    for (size_t i = 0; i < sizeof given / sizeof *given; i++) ck_assert(takes(&t, given[i][0], given[i][1]));
+    json_t *stored = topology_options_json(&t);
+    ck_assert(topology_options_load(&again, stored));
+
+    json_t *typed = topology_options_typed(&again);
+    ck_assert_uint_eq(json_object_size(typed), sizeof given / sizeof *given);
+    for (size_t i = 0; i < sizeof given / sizeof *given; i++) {
+        char *name = xasprintf("--%s", given[i][0]);
+        ck_assert_pstr_eq(json_string_value(json_object_get(typed, name)), given[i][2]);
+        free(name);
+    }
+
+    json_object_set_new(stored, "port_step", json_integer(65536));
+    ck_assert(!topology_options_load(&(struct topology){0}, stored));
+    json_decref(typed);
+    json_decref(stored);
+    topology_free(&again);
+    topology_free(&t);
+}
+
 /* The stored groups, weights and changes of members can be read again. */
 TEST(a_topology_is_remembered)
 {
