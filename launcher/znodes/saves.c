@@ -36,7 +36,6 @@
 #define REPLACED ".old-"
 /* This file exists during a reset. It contains the name of the save and the epoch of the new logs. */
 #define RESET_NOTE "run/reset"
-#define RESET_LOG  "run/reset.db" /* temporary file, needed only with old versions of SQLite */
 
 enum { CHUNK = 128 * 1024 };
 
@@ -232,7 +231,6 @@ static int note_reset(const struct cluster *c, const char *name, int64_t epoch, 
 /* Writes RESET_NOTE, and a new log for each server next to its current one. */
 static int draft(struct replacement *r, char **why)
 {
-    char *scratch = cluster_path(r->c, RESET_LOG);
     char *note = cluster_path(r->c, RESET_NOTE), *run = cluster_path(r->c, "run");
     struct image_part *parts = xcalloc(r->n + 2, sizeof *parts);
     struct image *image = &r->image;
@@ -247,7 +245,7 @@ static int draft(struct replacement *r, char **why)
     r->noted |= rc == 0;
     if (rc == 0) parts[n++] = (struct image_part){note, file};
     if (rc == 0) parts[n++] = (struct image_part){run, -1};
-    if (rc == 0) rc = image_log(image, scratch, why);
+    if (rc == 0) rc = image_log(image, why);
     for (size_t i = 0; i < r->n && rc == 0; i++) {
         rc = image_draft(image, r->of[i].data_dir, r->of[i].log_dir, &file, why);
         if (rc == 0) parts[n++] = (struct image_part){r->of[i].log_dir, file};
@@ -260,7 +258,6 @@ static int draft(struct replacement *r, char **why)
     }
     bytes_free(&record);
     free(parts);
-    free(scratch);
     free(note);
     free(run);
     return rc;

@@ -74,16 +74,11 @@ void authority_put(const struct authority *a, struct bytes *cert, struct bytes *
     put_key(key, a->key);
 }
 
-/* Before version 3, OpenSSL cannot add this attribute. Java then ignores the certificate. */
+/* Java ignores a certificate without this attribute. */
 static bool set_java_trusts(PKCS12_SAFEBAG *bag)
 {
-#if OPENSSL_VERSION_NUMBER >= 0x30000000L
     const unsigned char *usage = (const unsigned char *)OBJ_nid2obj(NID_anyExtendedKeyUsage);
     return PKCS12_add1_attr_by_txt(bag, JAVA_TRUSTS, V_ASN1_OBJECT, usage, -1) == 1;
-#else
-    (void)bag;
-    return true;
-#endif
 }
 
 static bool put_trust_jks(const struct authority *a, const char *password, struct bytes *jks)

@@ -110,10 +110,9 @@ static ssize_t result(struct tls *t, int rc)
         t->broken = true;
         errno = saved;
         return saved == 0 ? 0 : -1;
-    default: t->broken = true;
-#ifdef SSL_R_UNEXPECTED_EOF_WHILE_READING
+    default:
+        t->broken = true;
         if (ERR_GET_REASON(ERR_peek_error()) == SSL_R_UNEXPECTED_EOF_WHILE_READING) return 0;
-#endif
         set_problem(t);
         errno = EPROTO;
         return -1;

@@ -279,9 +279,7 @@ static void set_rest(SSL_CTX *ssl, const struct tls_config *config)
     SSL_CTX_set_verify(ssl, config->server ? verify[config->client_auth] : of_client,
                        *config->trust.location ? verify_chain : verify_host);
     SSL_CTX_set_options(ssl, SSL_OP_NO_RENEGOTIATION);
-#ifdef SSL_OP_IGNORE_UNEXPECTED_EOF
     SSL_CTX_set_options(ssl, SSL_OP_IGNORE_UNEXPECTED_EOF); /* frames contain their length, so truncation is detected */
-#endif
     SSL_CTX_set_mode(ssl,
                      SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER | SSL_MODE_RELEASE_BUFFERS);
     SSL_CTX_set_session_id_context(ssl, name, sizeof name - 1);

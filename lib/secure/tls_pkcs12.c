@@ -3,9 +3,7 @@
 #include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/pkcs12.h>
-#if OPENSSL_VERSION_NUMBER >= 0x30000000L
 #include <openssl/provider.h>
-#endif
 
 #include "secure/tls_store.h"
 
@@ -27,7 +25,6 @@ static enum pkcs12_result open_store(struct tls_material *m, PKCS12 *p, struct s
     return PKCS12_READ;
 }
 
-#if OPENSSL_VERSION_NUMBER >= 0x30000000L
 /* Copies the key and certificates from another library context by encoding and decoding them. Otherwise they would keep
  * using its algorithms. */
 static void copy_key(struct tls_material *m, struct tls_material *old)
@@ -61,13 +58,10 @@ static enum pkcs12_result open_old_store(struct tls_material *m, struct slice co
     OSSL_LIB_CTX_free(ctx);
     return result;
 }
-#endif
 
 enum pkcs12_result pkcs12_load(struct tls_material *m, struct slice content, const char *password)
 {
     enum pkcs12_result result = open_store(m, NULL, content, password);
-#if OPENSSL_VERSION_NUMBER >= 0x30000000L
     if (result == PKCS12_UNKNOWN) result = open_old_store(m, content, password);
-#endif
     return result;
 }

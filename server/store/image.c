@@ -59,7 +59,7 @@ int image_write(const char *dir, int64_t zxid, image_more_fn *more, void *arg, c
     return -1;
 }
 
-int image_log(struct image *image, const char *scratch, char **why)
+int image_log(struct image *image, char **why)
 {
     int64_t zxid = image->record_zxid;
     struct buf *record = buf_new(image->record.p, (size_t)image->record.len);
@@ -69,7 +69,7 @@ int image_log(struct image *image, const char *scratch, char **why)
         {.type = DISK_APPEND, .zxid = zxid, .committed = zxid, .record = record},
     };
     bytes_clear(&image->log);
-    int rc = log_make(&image->log, scratch, image->relaxed, ops, sizeof ops / sizeof *ops, why);
+    int rc = log_make(&image->log, image->relaxed, ops, sizeof ops / sizeof *ops, why);
     buf_unref(record);
     return rc;
 }

@@ -25,9 +25,8 @@ struct image {
     struct bytes log; /* the bytes of log.db for all servers, from image_log(); the caller frees them */
 };
 
-/* Creates image->log. scratch is the path of a temporary file, which is deleted before the call returns. Returns 0, or
- * -1 with a line in *why. */
-int image_log(struct image *image, const char *scratch, char **why);
+/* Creates image->log. Returns 0, or -1 with a line in *why. */
+int image_log(struct image *image, char **why);
 /* Writes the new log beside a server's log, and creates missing folders. The server may be running. *file is an open
  * descriptor for image_force(). Returns 0, or -1 with a line in *why. */
 int image_draft(const struct image *image, const char *data_dir, const char *log_dir, int *file, char **why);

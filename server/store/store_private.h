@@ -123,9 +123,8 @@ int log_close_whole(struct log *l, char **why);
 /* Opens log.db again after another file has been renamed to it. Returns 0, or -1 with a line in *why. */
 int log_reconnect(struct log *l, char **why);
 /* Appends the bytes of a log.db that contains the result of these ops and nothing else. relaxed marks it as a file that
- * will not be synced. scratch is the path of a temporary file, which is deleted before the call returns. Returns 0, or
- * -1 with a line in *why. */
-int log_make(struct bytes *to, const char *scratch, bool relaxed, const struct disk_op *ops, size_t n, char **why);
+ * will not be synced. Returns 0, or -1 with a line in *why. */
+int log_make(struct bytes *to, bool relaxed, const struct disk_op *ops, size_t n, char **why);
 /* Passes every record above zxid to the sink, in order. Returns -1 at the first record that is invalid or missing;
  * *why has its zxid. */
 int log_load(struct log *l, int64_t zxid, const struct store_sink *sink, char **why);
@@ -167,12 +166,8 @@ int template_place(const char *path, bool relaxed, char **why);
 /* Creates the tables of log.db in an empty database, with the mark of a file that is not synced if relaxed is set.
  * Returns 0, or -1 with a line in *why. */
 int template_make(sqlite3 *db, bool relaxed, char **why);
-/* SQLite versions with this feature can serialize a database, so that the template is built in memory. */
-#define BLANK_IN_MEMORY (SQLITE_VERSION_NUMBER >= 3036000)
-#if BLANK_IN_MEMORY
 /* Appends the bytes of the database file that corresponds to an in-memory database. Returns false on failure. */
 bool template_keep(struct bytes *template, sqlite3 *db);
-#endif
 
 /* --- the write-ahead log as a file (wal.c) --- */
 

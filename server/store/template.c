@@ -19,7 +19,6 @@ static struct bytes blanks[2]; /* one for servers that sync, one for relaxed ser
 /* The mark tells a later server that syncs that it must first rebuild log.db. */
 static const char mark_relaxed[] = "INSERT INTO meta VALUES('unforced', 1);";
 
-#if BLANK_IN_MEMORY
 bool template_keep(struct bytes *template, sqlite3 *db)
 {
     sqlite3_int64 len = 0;
@@ -46,12 +45,6 @@ void store_warm_up(void)
     if (is_made && db_exec(db, mark_relaxed, "make it", NULL) == 0) template_keep(&blanks[true], db);
     sqlite3_close(db);
 }
-#else
-void store_warm_up(void)
-{
-    sqlite3_initialize();
-}
-#endif
 
 static int make(const char *path, bool relaxed, char **why)
 {

@@ -364,7 +364,7 @@ static inline int install(const char *dir)
 {
     struct image image = {.dir = dir, .zxid = 4, .record = txn_at(5), .record_zxid = 5, .epoch = 9};
     struct image_part parts[] = {{"log.db.new", -1}, {data, -1}, {logs, -1}};
-    int rc = image_log(&image, "scratch", &why);
+    int rc = image_log(&image, &why);
     if (rc == 0) rc = image_draft(&image, data, logs, &parts[0].file, &why);
     if (rc == 0) rc = image_force(parts, 3, &why);
     if (rc == 0) rc = image_place(&image, data, logs, &why);

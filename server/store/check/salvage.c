@@ -54,12 +54,10 @@ static int write_draft(const struct inspection *in, struct disk_queue *q, char *
 
     struct image image = {0};
     struct image_part draft = {.path = in->log_dir};
-    char *scratch = xasprintf("%s/" LOG_LINK ".tmp", in->log_dir);
-    int rc = log_make(&image.log, scratch, false, q->ops, q->n, why);
+    int rc = log_make(&image.log, false, q->ops, q->n, why);
     if (rc == 0) rc = image_draft(&image, in->data_dir, in->log_dir, &draft.file, why);
     if (rc == 0) rc = image_force(&draft, 1, why);
     bytes_free(&image.log);
-    free(scratch);
     return rc;
 }
 

@@ -842,7 +842,7 @@ TEST_LOOP(a_damaged_row_is_named, 0, 6)
 }
 
 /* A log without checksums, like those of older servers. */
-TEST_IF(a_log_without_sums_is_brought_up_to_date, sqlite3_libversion_number() >= 3035000, "SQLite lacks DROP COLUMN")
+TEST(a_log_without_sums_is_brought_up_to_date)
 {
     start();
     wait_persisted(append_range(1, 100));

@@ -65,7 +65,7 @@ TEST(a_relaxed_image_is_rebuilt_by_the_first_server_that_syncs)
 {
     for (int relaxed = 0; relaxed <= 1; relaxed++) {
         struct image image = {.record = txn_at(1), .record_zxid = 1, .relaxed = relaxed};
-        ck_works(image_log(&image, "scratch", &why));
+        ck_works(image_log(&image, &why));
         put_file(logs, "log.db", bytes_slice(&image.log));
         record_steps();
         struct store *s = open_store();
