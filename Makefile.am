@@ -40,11 +40,14 @@ UNIT_TESTS =
 CORPUS_TESTS =
 FUZZERS =
 
+# The Python of the scripts. For the tests, tests/environment.sh puts the virtual environment of ./bootstrap first in PATH.
+PYTHON ?= python3
+
 # What a test finds in its environment, besides srcdir: the tools that configure found.
 TEST_EXTENSIONS = .sh .py
 SH_LOG_COMPILER = $(SHELL)
 PY_LOG_COMPILER = $(SHELL) $(srcdir)/tests/with_python.sh
-AM_TESTS_ENVIRONMENT = export CC='$(CC)' NM='$(NM)' PYTHON='$(PYTHON)' top_builddir="$$PWD"; . $(srcdir)/tests/environment.sh; $(RECORD_TIMES);
+AM_TESTS_ENVIRONMENT = export CC='$(CC)' NM='$(NM)' top_builddir="$$PWD"; . $(srcdir)/tests/environment.sh; $(RECORD_TIMES);
 # Appends the processor time of a test program to its result, for `tests/count --costs`.
 RECORD_TIMES = trap 'times >>$(@:.log=.trs)' EXIT
 

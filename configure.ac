@@ -13,6 +13,17 @@ AM_SILENT_RULES([yes])
 dnl Without CFLAGS, the build is made for a short first start: no debug information, and the levels of optimization of Makefile.am.
 AM_CONDITIONAL([DEFAULT_CFLAGS], [test "x${CFLAGS+given}" = x])
 : ${CFLAGS=-O2}
+
+dnl pip, npm and the Debian package do not run ./bootstrap, so configure uses its search for a compiler.
+AC_MSG_CHECKING([for a compiler with C23])
+c23_compiler=`CC=$CC CPPFLAGS=$CPPFLAGS $SHELL "$srcdir/bootstrap" --compiler "$ac_tool_prefix" 2>&AS_MESSAGE_LOG_FD`
+AC_MSG_RESULT([${c23_compiler:-none}])
+AS_IF([test "x$c23_compiler" != x], [CC=$c23_compiler],
+  [test "x$CC" != x], [AC_MSG_ERROR([CC=$CC cannot compile C23; config.log has the cause.
+Unset CC, or set it to gcc 14, clang 19 or a later release.])],
+  [AC_MSG_ERROR([no compiler in PATH can compile C23.
+Install gcc 14, clang 19 or a later release (Debian 12: clang-22), or run ./bootstrap in a checkout.])])
+AC_SUBST([STD_CFLAGS], [-std=gnu23])
 AC_PROG_CC
 AC_USE_SYSTEM_EXTENSIONS
 AM_PROG_AR
@@ -79,28 +90,13 @@ AC_ARG_ENABLE([sanitizers],
 AC_ARG_ENABLE([tsan],
   [AS_HELP_STRING([--enable-tsan], [build with ThreadSanitizer])])
 AC_ARG_ENABLE([fuzzers],
-  [AS_HELP_STRING([--enable-fuzzers], [build the libFuzzer programs, and everything with their sanitizers (needs CC=clang)])])
+  [AS_HELP_STRING([--enable-fuzzers], [build the libFuzzer programs, and everything with their sanitizers (needs CC=clang-22)])])
 AC_ARG_ENABLE([linux],
   [AS_HELP_STRING([--disable-linux], [on Linux, compile the code for other systems instead (tests/systems/run does)])])
 AC_ARG_ENABLE([werror],
   [AS_HELP_STRING([--enable-werror], [treat warnings as errors (CI does)])])
 
-dnl The language is C23. Debian 12's compilers for arm64 and musl, which build the packages, accept only the name of its draft.
-AC_MSG_CHECKING([for the option of $CC that selects C23])
-former_cflags=$CFLAGS
-CFLAGS="$CFLAGS -std=gnu23"
-AC_COMPILE_IFELSE([AC_LANG_SOURCE([[int a;]])], [STD_CFLAGS=-std=gnu23], [STD_CFLAGS=-std=gnu2x])
-CFLAGS=$former_cflags
-AC_MSG_RESULT([$STD_CFLAGS])
-AC_SUBST([STD_CFLAGS])
-
 WARN_CFLAGS="-Wall -Wextra -Wshadow -Wconversion -Wno-sign-conversion -Wstrict-prototypes -Wmissing-prototypes -Wvla"
-dnl Older releases of gcc warn about a designated initializer that ends with a compound literal.
-former_cflags=$CFLAGS
-CFLAGS="$CFLAGS -Werror=missing-field-initializers"
-AC_COMPILE_IFELSE([AC_LANG_PROGRAM([[struct a { int x, y; }; struct b { struct a a; int z; };]],
-  [[struct b b = {.a = (struct a){1, 2}}; return b.z;]])], [], [WARN_CFLAGS="$WARN_CFLAGS -Wno-missing-field-initializers"])
-CFLAGS=$former_cflags
 AS_IF([test "x$enable_werror" = xyes], [WARN_CFLAGS="$WARN_CFLAGS -Werror"])
 AS_IF([test "x$enable_sanitizers" = xyes && test "x$enable_tsan" = xyes],
   [AC_MSG_ERROR([--enable-sanitizers and --enable-tsan exclude each other: choose one])])
@@ -120,7 +116,7 @@ AS_IF([test "x$enable_fuzzers" = xyes], [
     int LLVMFuzzerTestOneInput(const unsigned char *p, unsigned long n) { return p == 0 && n == 1; }]])],
     [AC_MSG_RESULT([yes])],
     [AC_MSG_RESULT([no])
-     AC_MSG_ERROR([--enable-fuzzers needs clang with its compiler-rt: configure CC=clang, Debian: clang libclang-rt-dev])])
+     AC_MSG_ERROR([--enable-fuzzers needs clang with its compiler-rt: configure CC=clang-22, Debian: clang-22 libclang-rt-22-dev])])
   CFLAGS=$former_cflags])
 AM_CONDITIONAL([ENABLE_FUZZERS], [test "x$enable_fuzzers" = xyes])
 AC_SUBST([FUZZ_LDFLAGS])
@@ -129,15 +125,7 @@ AC_SUBST([SAN_CFLAGS])
 
 dnl Asserts name their file: by its path in the sources, wherever these are.
 PREFIX_CFLAGS=
-AS_IF([test "x$srcdir" != x.], [
-  AC_MSG_CHECKING([whether $CC takes -fmacro-prefix-map])
-  former_cflags=$CFLAGS
-  CFLAGS="$CFLAGS -Werror -fmacro-prefix-map=a=b"
-  AC_COMPILE_IFELSE([AC_LANG_SOURCE([[int a;]])],
-    [AC_MSG_RESULT([yes])
-     PREFIX_CFLAGS='-fmacro-prefix-map=$(srcdir)/='],
-    [AC_MSG_RESULT([no])])
-  CFLAGS=$former_cflags])
+AS_IF([test "x$srcdir" != x.], [PREFIX_CFLAGS='-fmacro-prefix-map=$(srcdir)/='])
 AC_SUBST([PREFIX_CFLAGS])
 
 dnl Asserts state what cannot be; they stay on in every build.
@@ -147,7 +135,7 @@ esac
 
 dnl extra: HTTP. Both are in the package of libevent itself.
 REQUIRE_LIBRARY([LIBEVENT], [libevent_core >= 2.1 libevent_extra >= 2.1], [event2/http.h], [evhttp_set_bevcb])
-REQUIRE_LIBRARY([SQLITE], [sqlite3 >= 3.31], [sqlite3.h], [sqlite3_prepare_v3])
+REQUIRE_LIBRARY([SQLITE], [sqlite3 >= 3.36], [sqlite3.h], [sqlite3_serialize])
 dnl Apple's SQLite rejects a connection after one of its open files has been linked, renamed or deleted. The store does all three.
 dnl Any other SQLite on a Mac is in a folder that the linker must be given.
 AS_CASE([$host_os], [darwin*], [
@@ -162,8 +150,8 @@ dnl Apache ZooKeeper's files have zlib's checksum, and can be compressed. All pr
 PKG_CHECK_MODULES([ZLIB], [zlib], [:], [ZLIB_LIBS=-lz])
 TRY_LIBRARY([ZLIB], [zlib.h], [adler32_z], [], [AC_MSG_ERROR([zlib 1.2.9 or later is missing; ./bootstrap names its package])])
 SQLITE_LIBS="$SQLITE_LIBS $ZLIB_LIBS"
-REQUIRE_LIBRARY([CRYPTO], [libcrypto >= 1.1.1], [openssl/evp.h], [EVP_Digest])
-REQUIRE_LIBRARY([SSL], [libssl >= 1.1.1], [openssl/ssl.h], [SSL_CTX_set_ciphersuites])
+REQUIRE_LIBRARY([CRYPTO], [libcrypto >= 3], [openssl/provider.h], [OSSL_PROVIDER_load])
+REQUIRE_LIBRARY([SSL], [libssl >= 3], [openssl/ssl.h], [SSL_CTX_set_ciphersuites])
 REQUIRE_LIBRARY([JANSSON], [jansson >= 2.12], [jansson.h], [json_sprintf])
 dnl up --like reads Compose files and Kubernetes objects.
 REQUIRE_LIBRARY([YAML], [yaml-0.1 >= 0.2.2], [yaml.h], [yaml_parser_parse])
@@ -263,22 +251,12 @@ AS_IF([test "x$cross_compiling" = xno], [
     AS_CASE([" $LDFLAGS "], [*"-rpath,$folder "*], [], [LDFLAGS="$LDFLAGS -Wl,-rpath,$folder"])
   done])
 
-dnl Apache's C client and kazoo are only needed by the end-to-end tests. Those call each function of the C client.
+dnl Apache's C client is only needed by the end-to-end tests. Those call each function of the C client.
 ZOOKEEPER_C_CFLAGS=-DTHREADED ZOOKEEPER_C_LIBS=-lzookeeper_mt
 have_zookeeper_c=yes
 m4_foreach_w([client_function], [zoo_create2_ttl zoo_set_servers_resolution_delay],
   [TRY_LIBRARY([ZOOKEEPER_C], [zookeeper/zookeeper.h], client_function, [], [have_zookeeper_c=no])])
 AM_CONDITIONAL([HAVE_ZOOKEEPER_C], [test "x$have_zookeeper_c" = xyes])
-
-dnl The first Python that has kazoo, else the first Python; the system's own may have it where the one in PATH has not.
-AC_ARG_VAR([PYTHON], [the Python 3.13 or later that runs the end-to-end tests])
-AC_CACHE_CHECK([for a Python with kazoo], [ac_cv_prog_python_kazoo], [
-  ac_cv_prog_python_kazoo=no
-  for python in "${PYTHON:-python3}" /usr/bin/python3; do
-    AS_IF(["$python" -c 'import sys, kazoo; sys.exit(sys.version_info < (3, 13))' 2>/dev/null], [ac_cv_prog_python_kazoo=$python; break])
-  done])
-AS_IF([test "x$PYTHON" = x],
-  [AS_IF([test "x$ac_cv_prog_python_kazoo" = xno], [PYTHON=python3], [PYTHON=$ac_cv_prog_python_kazoo])])
 
 dnl What a static program links with; make portable alone asks for it. libbsd's own needs are missing where libedit names it.
 STATIC_LIBS=

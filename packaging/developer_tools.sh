@@ -28,9 +28,8 @@ zsh           zsh                  -            -              -
 fish          fish                 -            -              -
 junit4        junit4               -            -              -
 image-shell   bash-static,busybox-static -      -              -
-krb5kdc       krb5-admin-server,python3-kerberos -       -              -
+krb5kdc       krb5-admin-server    -            -              -
 dpkg-source   dpkg-dev             -            -              -
-xdist         python3-pytest-xdist -            -              -
 chromium      chromium             -            -              -
 chromium-headless-shell chromium-headless-shell - -     -
 btrfs         btrfs-progs          -            -              -
@@ -71,13 +70,12 @@ has_developer_tool() {
     sqlite-shell) ! by_apt || command -v sqlite3 >/dev/null 2>&1 ;;
     ip) ! by_apt || [ -x /sbin/ip ] ;;
     packers) ! by_apt || { command -v lz4 && command -v zstd; } >/dev/null 2>&1 ;;
-    xdist) ! by_apt || has_python_module pytest kazoo xdist ;;
     # These are packaged only by Debian; on other systems their tests are skipped.
     zookeeper) there_if_packaged /usr/share/java/zookeeper.jar ;;
     testng) there_if_packaged /usr/share/java/testng.jar ;;
     curator) there_if_packaged /usr/share/java/curator-recipes.jar ;;
     junit5) there_if_packaged /usr/share/java/junit-platform-console-standalone.jar ;;
-    krb5kdc) ! by_apt || { [ -x /usr/sbin/kadmin.local ] && has_python_module kerberos; } ;;
+    krb5kdc) there_if_packaged /usr/sbin/kadmin.local ;;
     junit4) ! by_apt || [ -f /usr/share/java/junit4.jar ] ;;
     clang-format-* | clang-tidy-* | shellcheck | git) ! by_apt || command -v "$1" >/dev/null 2>&1 ;;
     btrfs) ! by_apt || [ -x /sbin/mkfs.btrfs ] ;;

@@ -2,6 +2,11 @@
 # shellcheck shell=sh
 export TESTS_ENVIRONMENT_READY=yes
 
+# The tests run on $PYTHON. The default is the virtual environment that ./bootstrap has created in the build folder.
+if [ -z "${PYTHON:-}" ] && [ -f "${top_builddir:-.}/.venv-tests/complete" ]; then
+    PATH=$(CDPATH='' cd "${top_builddir:-.}" && pwd)/.venv-tests/bin:$PATH
+fi
+
 # Tests compare the messages and the sorting of other programs, and write names outside ASCII. macOS has no C.UTF-8.
 unset LANGUAGE LC_ALL LC_COLLATE LC_CTYPE LC_MESSAGES LC_MONETARY LC_NUMERIC LC_TIME
 unset LC_ADDRESS LC_IDENTIFICATION LC_MEASUREMENT LC_NAME LC_PAPER LC_TELEPHONE

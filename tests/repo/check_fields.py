@@ -132,7 +132,7 @@ HEADERS = ["base/text/json_writer.h", "client/shell/zkcli_result.h", "launcher/p
 def check_compiler() -> list[str]:
     """A wrong key or type must be an error without any flag for warnings."""
     flags = subprocess.run(["pkg-config", "--cflags", "jansson", "libevent"], check=False, capture_output=True, text=True).stdout.split()
-    command = [*CC, "-std=gnu2x", "-fsyntax-only", f"-I{TOP}", f"-I{TOP}/lib", *flags, "-x", "c", "-"]
+    command = [*CC, "-std=gnu23", "-fsyntax-only", f"-I{TOP}", f"-I{TOP}/lib", *flags, "-x", "c", "-"]
 
     def compiles(statement: str) -> bool:
         source = "".join(f'#include "{header}"\n' for header in HEADERS) + f"void f(json_t *e) {{ {statement}; }}\n"

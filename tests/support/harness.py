@@ -1,4 +1,4 @@
-"""Common functions of the end-to-end tests: finding kazoo, running tests with TAP as output, clients, and assertions.
+"""Common functions of the end-to-end tests: running tests with TAP as output, clients, and assertions.
 
 tests/run runs them. Its exit status is 0 if all tests passed, 1 if some failed, 77 if kazoo is missing, and 99 if there
 is no server to run."""
@@ -15,16 +15,13 @@ import time
 import traceback
 import unittest
 
-SYSTEM_PYTHON = "/usr/bin/python3"
-
 try:
     import kazoo.client
 except ImportError:
-    # Distributions install kazoo for the system's python3, which may not be the first one in PATH.
-    if os.path.exists(SYSTEM_PYTHON) and not os.environ.get("E2E_PYTHON_TRIED"):
-        os.environ["E2E_PYTHON_TRIED"] = "1"
-        os.execv(SYSTEM_PYTHON, [SYSTEM_PYTHON, "-B"] + sys.argv)
-    print("1..0 # SKIP the end-to-end tests need kazoo (Debian: python3-kazoo)")
+    # A script that is started directly enters the environment of the tests, as tests/run does.
+    if not os.environ.get("TESTS_ENVIRONMENT_READY"):
+        os.execv("/bin/sh", ["sh", os.path.join(os.path.dirname(__file__), "../with_python.sh"), *sys.orig_argv[1:]])
+    print("1..0 # SKIP the end-to-end tests need kazoo; ./bootstrap tests installs it")
     sys.exit(77)
 
 from kazoo.exceptions import ConnectionLoss, ConnectionClosedError, OperationTimeoutError, SessionExpiredError

@@ -84,7 +84,7 @@ class ClientTests:
                     zk = self.python_client(folder)
                 except Exception as e:
                     if "puresasl" in str(e):
-                        continue  # kazoo needs pure-sasl (Debian: python3-pure-sasl)
+                        continue  # kazoo needs pure-sasl
                     raise
                 scheme, user = ("sasl", "client") if "--sasl" in options else ("world", "anyone")
                 zk.create("/python", b"x", acl=[make_acl(scheme, user, all=True)])

@@ -12,8 +12,16 @@ import harness
 from ensemble import wait_for
 
 TOP = pathlib.Path(__file__).resolve().parents[3]
-TOOLS = ("awk", "tr", "grep", "sed", "cat", "dirname", "tail", "rm", "find", "env", "chmod", "sh", "sort", "head", "uniq", "wc", "sleep", "touch")
+TOOLS = ("awk", "tr", "grep", "sed", "cat", "dirname", "tail", "rm", "find", "env", "chmod", "sh", "sort", "head", "uniq", "wc", "sleep", "touch",
+         "mkdir", "cp")
 SHELLS = (["sh"], ["bash", "--posix"], ["busybox", "sh"])
+PASSES = ': >a.log; echo ":global-test-result: PASS" >a.trs'
+# A Python that records the calls of pip. pip fails for the libraries in the file `unavailable`.
+PYTHON = """case $* in
+--version) echo Python 3.15.0 ;;
+"-m venv "*) mkdir -p "$4/bin" && cp "$0" "$4/bin" ;;
+"-m pip "*) echo "$*" >>pip; ! echo "$*" | grep -qs -f unavailable ;;
+esac"""
 
 
 class Bootstrap(harness.Case):
@@ -104,7 +112,7 @@ class Bootstrap(harness.Case):
     def test_the_workflow_for_macos_installs_what_bootstrap_names(self):
         job = (TOP / ".github/workflows/packages.yml").read_text().partition("\n  macos:\n")[2]
         script = re.search(r"- run: \|\n((?: {10}.*\n)+)", job)[1]
-        self.prepare_check(': >a.log; echo ":global-test-result: PASS" >a.trs')
+        self.prepare_check(PASSES)
         (self.bin / "tmux").unlink()
         self.imitate(uname="echo Darwin", brew='[ "$1" != install ] || { shift; touch "$@"; echo "$*" >>installed; }',
                      pkg_config='case "$*" in *libdir*) [ -f sqlite ] || echo /usr/lib ;; *jansson | *snappy) [ -f "$2" ] ;; esac')
@@ -120,6 +128,22 @@ class Bootstrap(harness.Case):
         for goal, env, package in ("packages", {}, "dpkg-dev"), ("lint", {}, "shellcheck"), ("tests", {"CI": "1"}, "musl-tools"):
             self.assertIn("not usable", self.bootstrap(3, goal=goal, **env))
             self.assertIn(package, (self.top / "installed").read_text().split())
+
+    def test_it_selects_the_first_compiler_with_c23(self):
+        def selected(**env):
+            return subprocess.run([shutil.which("sh"), self.top / "bootstrap", "--compiler"], env={"PATH": str(self.bin), **env},
+                                  capture_output=True, text=True, timeout=120).stdout
+        self.imitate(cc="! grep -q constexpr", gcc_15="exit 1")
+        self.assertEqual(selected(), "")
+        for name in "clang-19", "clang-22", "gcc-14", "gcc":
+            self.imitate(**{name: ":"})
+            self.assertEqual(selected(), name + "\n")
+        self.assertEqual((selected(CC="clang-19 -O1"), selected(CC="cc")), ("clang-19 -O1\n", ""))
+
+    def test_apt_get_installs_a_newer_compiler_if_gcc_is_too_old(self):
+        self.imitate(cc="! grep -q constexpr", dpkg_query="exit 1", apt_get='case $* in *clang-22*) cp ../bin/autoconf ../bin/clang-22 ;; esac',
+                     apt_cache='case $* in *" gcc") echo "Version: 4:12.2.0-3" ;; *clang-22) echo "Version: 1:22.1.8-1" ;; esac')
+        self.assertIn("gcc libc6-dev clang-22\n", self.bootstrap())
 
     def test_a_required_library_stops_it(self):
         self.imitate_mac()
@@ -173,11 +197,42 @@ class Bootstrap(harness.Case):
     def prepare_check(self, ring):
         """Imitates a machine with the packages of the tests. `make check` runs the script `ring`."""
         shutil.copy(TOP / "tests/count", self.top / "tests")
-        self.imitate(python3=":", tmux=":", patch=":", openssl=":", make=f'case "$*" in *RINGS*) {ring} ;; esac')
+        self.imitate(python3=PYTHON, tmux=":", patch=":", openssl=":", make=f'case "$*" in *RINGS*) {ring} ;; esac')
 
-    def check(self, stdout, *words):
-        return subprocess.Popen([shutil.which("sh"), self.top / "bootstrap", "check", *words], env={"PATH": str(self.bin)}, stdin=subprocess.DEVNULL,
-                                stdout=stdout, stderr=subprocess.DEVNULL, text=True)
+    def check(self, stdout, *words, **env):
+        return subprocess.Popen([shutil.which("sh"), self.top / "bootstrap", "check", *words], env={"PATH": str(self.bin), **env},
+                                stdin=subprocess.DEVNULL, stdout=stdout, stderr=subprocess.DEVNULL, text=True)
+
+    def test_the_environment_is_created_once_and_only_for_the_tests(self):
+        self.prepare_check(PASSES)
+        self.bootstrap()
+        self.assertFalse((self.top / ".venv-tests").exists())
+
+        (self.top / "unavailable").write_text("kerberos\n")
+        self.assertIn("kerberos could not be built", self.bootstrap(goal="tests"))
+        self.assertIn("kazoo", (self.top / "pip").read_text())
+        (self.top / "pip").unlink()
+        self.assertIn("Python 3.15.0: .venv-tests/bin/python3", self.bootstrap(goal="tests"))
+        self.assertFalse((self.top / "pip").exists())
+
+    def test_a_prepared_python_needs_no_environment(self):
+        self.prepare_check(PASSES)
+        self.assertIn(f"Python 3.15.0: {self.bin}/python3", self.bootstrap(goal="tests", PYTHON=str(self.bin / "python3")))
+        self.assertFalse((self.top / ".venv-tests").exists())
+
+    def test_check_without_an_environment_prints_the_cause_above_its_last_line(self):
+        self.prepare_check(PASSES)
+        (self.top / "unavailable").write_text("kazoo\n")
+        self.imitate(bare='case $* in *kazoo*) exit 1 ;; esac')
+        cases = [("pip could not install", PYTHON, {}), ("has no kazoo", PYTHON, {"PYTHON": "bare"}),
+                 ("python3 is Python 3.11.2", '[ "$1" = --version ] && echo Python 3.11.2', {})]
+        for cause, python, env in cases:
+            self.imitate(python3=python)
+            with self.subTest(cause), self.check(subprocess.PIPE, **env) as process:
+                *_, first, remedy, last = process.stdout.read().splitlines()
+                self.assertIn(cause, first)
+                self.assertRegex(remedy, "^to run them: .")
+                self.assertEqual((last, process.wait()), ("1 passed, 0 failed", 0))
 
     def test_check_runs_the_chosen_rings(self):
         self.prepare_check('for goal; do :; done; echo "ran $goal"; : >a.log; echo ":global-test-result: PASS" >a.trs')

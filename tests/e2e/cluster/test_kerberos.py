@@ -36,7 +36,7 @@ class Case(tls_case.Case):
 
     def python_client(self, folder, hosts=None):
         if not importlib.util.find_spec("kerberos") or not importlib.util.find_spec("puresasl"):
-            self.skipTest("kazoo needs pure-sasl and kerberos for this (Debian: python3-pure-sasl, python3-kerberos)")
+            self.skipTest("kazoo needs pure-sasl and kerberos for this; ./bootstrap tests installs them into a new .venv-tests")
         return super().python_client(folder, hosts)
 
 

@@ -322,7 +322,7 @@ class Sasl(Case):
             zk = self.python_client(folder, server["client"])
         except Exception as e:
             if "puresasl" in str(e):
-                self.skipTest("kazoo needs pure-sasl for this (Debian: python3-pure-sasl)")
+                self.skipTest("kazoo needs pure-sasl for this; ./bootstrap tests installs it")
             raise
         path = zk.create(self.fresh(), b"x", acl=[make_acl("sasl", "client", all=True)])
         with self.assertRaises(NoAuthError):

@@ -511,7 +511,7 @@ class Metrics(harness.Case):
         try:
             from prometheus_client.parser import text_string_to_metric_families
         except ImportError:
-            self.skipTest("needs prometheus_client (Debian: python3-prometheus-client)")
+            self.skipTest("needs prometheus_client; ./bootstrap tests installs it")
         ens = self.started(3)
         for m in (ens.leader(), ens.followers()[0]):
             text = self.scrape(m)

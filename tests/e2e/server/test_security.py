@@ -805,7 +805,7 @@ class TestSasl(SaslCase):
     def test_kazoo(self):
         options = {"mechanism": "DIGEST-MD5", "username": "bob", "password": "bobsecret"}
         if not importlib.util.find_spec("puresasl"):
-            self.skipTest("kazoo needs pure-sasl for this (Debian: python3-pure-sasl)")
+            self.skipTest("kazoo needs pure-sasl for this; ./bootstrap tests installs it")
         zk = self.kazoo(self.m.hosts, sasl_options=options)
         path = self.fresh()
         zk.create(path, b"1", acl=[make_acl("sasl", "bob", all=True)])
