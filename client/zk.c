@@ -435,7 +435,7 @@ void zk_close_session(struct zk *zk, zk_reply_fn *done, void *arg)
 
 static void op_put(struct zk *zk, struct bytes *b, const struct zk_op *op)
 {
-    multi_header_put(b, &(struct multi_header){op->type, false, -1});
+    multi_header_put(b, &(struct multi_header){op->type, false, op->counter ? op->counter : -1});
     char *full;
     struct slice path = path_put(zk, op->path, &full);
     switch (op->type) {
@@ -453,8 +453,12 @@ static void op_put(struct zk *zk, struct bytes *b, const struct zk_op *op)
 void zk_multi(struct zk *zk, const struct zk_op *ops, size_t count, zk_reply_fn *done, void *arg)
 {
     struct zk_request *r = request_new(zk, OP_MULTI, done, arg);
-    for (size_t i = 0; i < count; i++) op_put(zk, &r->frame, &ops[i]);
-    multi_header_put(&r->frame, &(struct multi_header){OP_ERROR, true, -1});
+    bool has_marks = false;
+    for (size_t i = 0; i < count; i++) {
+        op_put(zk, &r->frame, &ops[i]);
+        has_marks |= ops[i].counter != COUNTER_UNMARKED;
+    }
+    multi_header_put(&r->frame, &(struct multi_header){OP_ERROR, true, has_marks ? COUNTER_MARKS_PRESENT : -1});
     request_put(zk, r);
 }
 

@@ -11,6 +11,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "wire/counter_mark.h"
 #include "wire/jute.h"
 #include "wire/proto.h"
 
@@ -200,6 +201,7 @@ struct zk_op {
     int32_t mode;
     int32_t version;
     int64_t ttl;
+    int32_t counter; /* for a create: the mark for its parent's counter (wire/counter_mark.h), or 0 */
 };
 /* Applies all operations or none. reply.err is 0 if the server replied; read the outcome with zk_multi_next(). */
 void zk_multi(struct zk *zk, const struct zk_op *ops, size_t count, zk_reply_fn *done, void *arg);

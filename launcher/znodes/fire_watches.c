@@ -46,7 +46,7 @@ static void create_and_delete_child(struct change *c)
 
     char *child = xasprintf("%s/" CHILD_NAME, c->path[1] ? c->path : "");
     const struct zk_op ops[] = {
-        {OP_CREATE, child, SLICE_OF(""), vector_trusted(slice_of(acl.data, acl.len)), MODE_PERSISTENT, 0, 0},
+        {OP_CREATE, child, SLICE_OF(""), vector_trusted(slice_of(acl.data, acl.len)), .mode = MODE_PERSISTENT},
         {OP_DELETE, child, .version = -1}};
     zk_multi(c->zk, ops, 2, take_result, c);
     free(child);

@@ -13,6 +13,10 @@ struct prep {
     struct vector ids;
     int32_t session_err;   /* the error for any write in this session, or 0 */
     int32_t ephemeral_err; /* the error for creating an ephemeral, or 0 */
+
+    /* The mark of the current operation of a multi (wire/counter_mark.h), and the operations after it. */
+    int32_t counter_mark;
+    struct cursor following;
 };
 
 /* Appends the body of the transaction to out. *txn_type is the opcode of the request and becomes the type of the

@@ -10,6 +10,7 @@ void assemble_core(struct zkserver *s, uint64_t seed)
     struct core_config *c = &s->conf->core;
     c->outstanding_max = members_outstanding_max(s->conf);
     c->restored = false;
+    c->counter_marks = s->supervision != NULL;
     c->seed = seed;
     s->core = core_new(c);
 }

@@ -67,6 +67,7 @@ struct core_config {
     uint32_t initial_counter;
     bool read_only; /* without a leader, serve reads to clients that accept read-only mode */
     bool skip_acl;
+    bool counter_marks;    /* a leader applies the marks of wire/counter_mark.h */
     bool sasl;             /* SASL tokens are verified; otherwise each is answered with an empty token */
     bool sasl_failed_stay; /* a client may continue with its former identities after a failed SASL authentication */
     /* A NULL-terminated list of schemes: a client must have authenticated with one of them; NULL: no requirement. */

@@ -9,6 +9,7 @@
 #include "tests/lib/core_server.h"
 #include "tests/lib/unit.h"
 #include "tree/tree.h"
+#include "wire/counter_mark.h"
 
 static struct driver d;
 static struct bytes b; /* the ACL or multi of the current test */
@@ -1017,6 +1018,127 @@ TEST(a_local_session_has_no_ephemerals_without_upgrades)
     ask_multi(&d, 1, 4, &b);
     ck_heard(&d, 1, "4 OK");
     ck_assert(!node("/e") && driver_status(&d).sessions == 1);
+}
+
+/* --- marks for the counter of a parent (wire/counter_mark.h) --- */
+
+static void setup_marks(void)
+{
+    setup();
+    d.config.counter_marks = true;
+    make("/q");
+}
+
+static void multi_marked(const char *path, int32_t flags, int32_t mark)
+{
+    multi_header_put(&b, &(struct multi_header){OP_CREATE, false, mark});
+    create_request_put(&b, &(struct create_request){slice_str(path), SLICE_OF("m"), ACL_WORLD_ALL, flags});
+}
+
+static void multi_passing(const char *path, int32_t mark)
+{
+    multi_marked(path, MODE_PERSISTENT, mark);
+    multi_delete(&b, path, -1);
+}
+
+/* Sends the multi, and returns its results. */
+static const char *ask_marked(void)
+{
+    multi_header_put(&b, &(struct multi_header){OP_ERROR, true, COUNTER_MARKS_PRESENT});
+    ask_raw(&d, 0, 1, OP_MULTI, bytes_slice(&b));
+    bytes_clear(&b);
+    const char *results = multi_results(1);
+    ck_assert(!d.core->astray); /* the digest of the transaction is that of the tree */
+    return results;
+}
+
+CASE("counter marks", setup_marks, teardown)
+
+TEST(a_mark_raises_the_counter_and_never_lowers_it)
+{
+    multi_marked("/q/a", MODE_PERSISTENT, 2000000000);
+    multi_create(&b, "/q/n", OP_CREATE, MODE_PERSISTENT_SEQUENTIAL);
+    multi_marked("/q/b", MODE_PERSISTENT, 5);
+    ck_assert_str_eq(ask_marked(), "1 /q/a, 1 /q/n2000000000, 1 /q/b");
+    ck_assert_int_eq(znode_cversion(node("/q")), 2000000002);
+}
+
+TEST(a_kept_counter_is_no_overflow)
+{
+    multi_passing("/q/p", COUNTER_KEEP);
+    multi_marked("/q/a", MODE_PERSISTENT, COUNTER_KEEP);
+    multi_create(&b, "/q/n", OP_CREATE, MODE_PERSISTENT_SEQUENTIAL);
+    ck_assert_str_eq(ask_marked(), "1 /q/p, 2, 1 /q/a, 1 /q/n0000000000");
+    ck_assert_int_eq(znode_cversion(node("/q")), 1);
+}
+
+TEST(a_passing_child_uses_up_no_number)
+{
+    multi_passing("/q/p", 7);
+    multi_passing("/q/p", 7);
+    multi_passing("/q/p", 3);
+    ck_assert_str_eq(ask_marked(), "1 /q/p, 2, 1 /q/p, 2, 1 /q/p, 2");
+    ck_assert_int_eq(znode_cversion(node("/q")), 7);
+}
+
+TEST(a_sequential_create_ignores_its_mark)
+{
+    multi_marked("/q/n", MODE_PERSISTENT_SEQUENTIAL, COUNTER_KEEP);
+    multi_marked("/q/n", MODE_PERSISTENT_SEQUENTIAL, 50);
+    ck_assert_str_eq(ask_marked(), "1 /q/n0000000000, 1 /q/n0000000001");
+    ck_assert_int_eq(znode_cversion(node("/q")), 2);
+}
+
+TEST(marks_need_a_supervisor_and_the_last_header)
+{
+    multi_marked("/q/a", MODE_PERSISTENT, 50);
+    ask_multi(&d, 0, 1, &b);
+    ck_assert_str_eq(multi_results(1), "1 /q/a");
+
+    d.config.counter_marks = false;
+    bytes_clear(&b);
+    multi_marked("/q/b", MODE_PERSISTENT, 50);
+    ck_assert_str_eq(ask_marked(), "1 /q/b");
+    ck_assert_int_eq(znode_cversion(node("/q")), 2);
+}
+
+TEST(a_mark_needs_the_permissions)
+{
+    make_guarded("/c", PERM_CREATE);
+    make_guarded("/r", PERM_READ);
+    bytes_clear(&b);
+    multi_passing("/c/p", 50);
+    ck_assert_str_eq(ask_marked(), "error 0, error -102");
+    multi_passing("/r/p", 50);
+    ck_assert_str_eq(ask_marked(), "error -102, error -2");
+    ck_assert_int_eq(znode_cversion(node("/c")) + znode_cversion(node("/r")), 0);
+}
+
+TEST(an_empty_container_keeps_its_counter)
+{
+    multi_create(&b, "/c", OP_CREATE, MODE_CONTAINER);
+    multi_passing("/c/p", 50);
+    ck_assert_str_eq(ask_marked(), "15 /c v0, 1 /c/p, 2");
+    ck_assert_int_eq(znode_cversion(node("/c")), 0);
+}
+
+TEST(only_a_passing_child_is_exempt_from_quotas)
+{
+    d.config.enforce_quota = true;
+    make("/q/a");
+    make("/zookeeper/quota/q");
+    ask_create(&d, 0, 7, "/zookeeper/quota/q/zookeeper_limits", "countHardLimit=2", MODE_PERSISTENT);
+    ask_create(&d, 0, 8, "/zookeeper/quota/q/zookeeper_stats", "count=2,bytes=8", MODE_PERSISTENT);
+    ck_heard(&d, 0, "7 OK, 8 OK");
+
+    multi_marked("/q/p", MODE_PERSISTENT, 50);
+    multi_delete(&b, "/q/a", -1);
+    ck_assert_str_eq(ask_marked(), "error -125, error -2");
+    multi_passing("/q/p", -1);
+    ck_assert_str_eq(ask_marked(), "error -125, error -2");
+    multi_passing("/q/p", 50);
+    ck_assert_str_eq(ask_marked(), "1 /q/p, 2");
+    ck_assert_int_eq(znode_cversion(node("/q")), 50);
 }
 
 UNIT("prep")
