@@ -8,11 +8,11 @@
 #include "base/text/typed.h"
 #include "base/xalloc.h"
 #include "launcher/cluster/faults/common/at_request.h"
-#include "launcher/cluster/network/stand_in.h"
 #include "launcher/protocol/outcome.h"
 #include "launcher/protocol/services.h"
 #include "launcher/system/text.h"
 #include "launcher/tools/drill/drill_plan.h"
+#include "launcher/tools/drill/stand_in.h"
 #include "launcher/tools/drill/znode_changes.h"
 #include "os/clock.h"
 

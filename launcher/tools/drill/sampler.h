@@ -5,7 +5,7 @@
 #ifndef LAUNCHER_SAMPLER_H
 #define LAUNCHER_SAMPLER_H
 
-#include "launcher/cluster/members/handovers.h"
+#include "launcher/tools/drill/handovers.h"
 #include "launcher/tools/drill/testbed.h"
 
 struct sampled_session {

@@ -1,5 +1,5 @@
 /* Compares the owner of each lock with that of the previous look, and measures the turns. */
-#include "launcher/cluster/members/handovers.h"
+#include "launcher/tools/drill/handovers.h"
 
 #include <stdlib.h>
 

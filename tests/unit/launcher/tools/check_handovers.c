@@ -1,7 +1,7 @@
 /* Tests the record of the owners of locks. */
 #include <check.h>
 
-#include "launcher/cluster/members/handovers.h"
+#include "launcher/tools/drill/handovers.h"
 #include "tests/lib/unit.h"
 
 static struct handovers followed;

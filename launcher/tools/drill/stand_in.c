@@ -1,5 +1,5 @@
 /* Accepts connections in place of the servers, and reads their connect requests. */
-#include "launcher/cluster/network/stand_in.h"
+#include "launcher/tools/drill/stand_in.h"
 
 #include <event2/util.h>
 #include <stdlib.h>
