@@ -6,6 +6,8 @@
 # The compilers for other machines and the tools of the registries, for `make packages`.
 packaging() {
     cat <<'END'
+clang-22      clang-22             -            -              -
+musl-gcc      musl-tools           -            -              -
 arm64-gcc     gcc-aarch64-linux-gnu -           -              -
 x86-64-gcc    gcc-x86-64-linux-gnu -            -              -
 dpkg-source   dpkg-dev             -            -              -
@@ -48,8 +50,8 @@ END
 # The programs of `make lint`, and the libraries of the code that it compiles. tests/lint/checks.py names the same release of LLVM.
 linters() {
     cat <<'END'
-clang-format-19 clang-format-19    -            -              -
-clang-tidy-19 clang-tidy-19        -            -              -
+clang-format-22 clang-format-22    -            -              -
+clang-tidy-22 clang-tidy-22        -            -              -
 shellcheck    shellcheck           -            -              -
 git           git                  -            -              -
 venv          python3-venv,python3-pip -        -              -
@@ -77,7 +79,7 @@ has_developer_tool() {
     junit5) there_if_packaged /usr/share/java/junit-platform-console-standalone.jar ;;
     krb5kdc) there_if_packaged /usr/sbin/kadmin.local ;;
     junit4) ! by_apt || [ -f /usr/share/java/junit4.jar ] ;;
-    clang-format-* | clang-tidy-* | shellcheck | git) ! by_apt || command -v "$1" >/dev/null 2>&1 ;;
+    clang-* | shellcheck | git) ! by_apt || command -v "$1" >/dev/null 2>&1 ;;
     btrfs) ! by_apt || [ -x /sbin/mkfs.btrfs ] ;;
     debootstrap) there_if_packaged /usr/sbin/debootstrap ;;
     zsh | fish | rsync | zip | unzip | curl | musl-gcc) ! by_apt || command -v "$1" >/dev/null 2>&1 ;;

@@ -31,7 +31,7 @@ static enum program_age age_of_process(int64_t pid, const char *name, const char
     struct stat old, new;
     enum program_age age = PROGRAM_UNKNOWN;
     if (has_name && installed && stat(running, &old) == 0 && stat(installed, &new) == 0) {
-        bool is_older = old.st_mtime <= new.st_mtime &&dir_compare(running, installed, NULL) > 0;
+        bool is_older = old.st_mtime <= new.st_mtime && dir_compare(running, installed, NULL) > 0;
         age = is_older ? PROGRAM_OLDER : PROGRAM_CURRENT;
     }
     free(running);

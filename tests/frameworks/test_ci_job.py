@@ -38,7 +38,7 @@ class Job(user_project.Case):
         for name in "worker.py", "test_worker.py", "leader.sh":
             shutil.copy(TOP / "examples" / name, cls.folder)
         cls.shell(f"{sys.executable} -m venv ../venv")
-        cls.write("constraints.txt", "" if user_project.NEWEST else "pytest==8.3.5\nkazoo==2.10.0\n")
+        cls.write("constraints.txt", "" if user_project.NEWEST else "pytest==9.2.0\nkazoo==2.11.0\n")
         cls.env.update(PATH=f"{cls.root}/venv/bin:{cls.env['PATH']}", PIP_CONSTRAINT=str(cls.folder / "constraints.txt"), PYTHONPATH="")
         for name in "CONFIGURE_FLAGS", "JOBS":
             cls.env.pop(name, None)

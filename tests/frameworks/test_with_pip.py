@@ -52,7 +52,7 @@ class Pip(user_project.Case):
         super().setUpClass()
         cls.begin("python3")
         cls.shell(f"{sys.executable} -m venv ../venv")
-        cls.write("constraints.txt", "" if user_project.NEWEST else "pytest==8.3.5\npytest-xdist==3.6.1\nkazoo==2.10.0\n")
+        cls.write("constraints.txt", "" if user_project.NEWEST else "pytest==9.2.0\npytest-xdist==3.9.0\nkazoo==2.11.0\n")
         cls.env.update(PATH=f"{cls.root}/venv/bin:{cls.env['PATH']}", PIP_CONSTRAINT=str(cls.folder / "constraints.txt"), PYTHONPATH="")
         cls.follow_readme("pytest")
         cls.shell("pip install pytest-xdist")

@@ -14,7 +14,7 @@ from pathlib import Path
 from files import Language, is_test
 
 # Other releases lay out code differently. ./bootstrap installs this one.
-LLVM_RELEASE = 19
+LLVM_RELEASE = 22
 TOP = Path(__file__).resolve().parents[2]
 INSTALLED = TOP / "linters"
 PATH = os.pathsep.join([*(str(INSTALLED / folder) for folder in ("bin", "node_modules/.bin", "eslint/node_modules/.bin")), os.environ["PATH"]])
@@ -72,7 +72,7 @@ def ruff(files: list[Path]) -> str:
     sources = [file for file in files if not is_test(file)]
     found = findings(run("ruff", *command, *sources)) if sources else ""
     if tests:
-        found += findings(run("ruff", *command, "--target-version", "py313", "--select", "E4,E7,E9,F,B,FA102", "--ignore", "E402", *tests))
+        found += findings(run("ruff", *command, "--select", "E4,E7,E9,F,B", "--ignore", "E402", *tests))
     return found
 
 

@@ -118,7 +118,7 @@ class Truth:
         writes = sorted((zxid, span.since, span.until) for _, span, zxid in self.attempts if zxid)
         earliest = itertools.accumulate((since for _, since, _ in writes), max)
         latest = reversed(list(itertools.accumulate((until for _, _, until in reversed(writes)), min)))
-        self.commits = list(map(Span, earliest, latest))
+        self.commits = list(map(Span, earliest, latest, strict=False))
         self.epochs = [zxid >> 32 for zxid, _, _ in writes]
 
     def gaps(self) -> Iterator[Gap]:

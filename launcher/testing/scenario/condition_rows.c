@@ -206,10 +206,10 @@ static json_t *value_json(enum value_type type)
 {
     static const struct {
         const char *name, *type;
-    } values[] = {
-        [VALUE_NUMBER] = {"count", "count"},   [VALUE_DURATION] = {"time", "time"}, [VALUE_WRITES] = {"writes", "word"},
-        [VALUE_LEADER] = {"leader", "leader"}, [VALUE_STATE] = {"state", "word"},   [VALUE_ROLE] = {"role", "word"},
-        [VALUE_DATA] = {"data", "data"}};
+    } values[] = {[VALUE_NUMBER] = {"count", "count"}, [VALUE_DURATION] = {"time", "time"},
+                  [VALUE_WRITES] = {"writes", "word"}, [VALUE_LEADER] = {"leader", "leader"},
+                  [VALUE_STATE] = {"state", "word"},   [VALUE_ROLE] = {"role", "word"},
+                  [VALUE_DATA] = {"data", "data"}};
     json_t *value = parameter_json(values[type].name, values[type].type, type != VALUE_DATA, NULL);
     if (type == VALUE_DURATION) FIELD_SET(value, option_object, unit, "ms");
 

@@ -32,9 +32,9 @@ struct position {
     int row;
 };
 
-static const enum style styles[] = {
-    [SEVERITY_PLAIN] = STYLE_PLAIN, [SEVERITY_GOOD] = STYLE_GOOD, [SEVERITY_WARN] = STYLE_WARN,
-    [SEVERITY_BAD] = STYLE_BAD,     [SEVERITY_LEAD] = STYLE_LEAD, [SEVERITY_MINOR] = STYLE_DIM};
+static const enum style styles[] = {[SEVERITY_PLAIN] = STYLE_PLAIN, [SEVERITY_GOOD] = STYLE_GOOD,
+                                    [SEVERITY_WARN] = STYLE_WARN,   [SEVERITY_BAD] = STYLE_BAD,
+                                    [SEVERITY_LEAD] = STYLE_LEAD,   [SEVERITY_MINOR] = STYLE_DIM};
 
 static int least(int a, int b)
 {

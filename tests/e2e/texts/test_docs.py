@@ -69,7 +69,7 @@ def keep_numbers(expected, lines):
     matcher = difflib.SequenceMatcher(None, [line_mask(line) for line in expected], [line_mask(line) for line in lines], False)
     for _, a, a_end, b, b_end in matcher.get_opcodes():
         if a_end - a == b_end - b:
-            kept[b:b_end] = map(with_numbers_of, expected[a:a_end], lines[b:b_end])
+            kept[b:b_end] = map(with_numbers_of, expected[a:a_end], lines[b:b_end], strict=False)
     return kept
 
 
