@@ -73,7 +73,7 @@ nobase_dist_doc_DATA = CHANGELOG.md CONTRIBUTING.md LICENSE README.md confs/zoo_
 	docs/outage/zk1.log docs/outage/zk2.log docs/outage/zk3.log packaging/RELEASING.md tests/README.md tests/explore/README.md tests/outages/README.md \
 	tests/bench/README.md tests/compared/README.md tests/defects/README.md tests/sim/README.md tests/sim/store/README.md \
 	server/README.md server/store/README.md server/zab/README.md launcher/tools/explore/README.md launcher/tools/postmortem/README.md \
-	launcher/tools/drill/README.md launcher/supervisor/README.md launcher/twin/bash/README.md fixtures/README.md fixtures/go/README.md fixtures/junit5/README.md fixtures/node/README.md \
+	launcher/README.md launcher/tools/drill/README.md launcher/supervisor/README.md launcher/twin/bash/README.md fixtures/README.md fixtures/go/README.md fixtures/junit5/README.md fixtures/node/README.md \
 	fixtures/pytest/README.md fixtures/rust/README.md
 
 # The distribution contains all files that git lists, and MANIFEST, from which a copy without git makes its own distribution.

@@ -8,9 +8,11 @@
  *
  *   launcher/cluster/faults/NAME.c     `const struct fault fault_NAME`, such as slow.c or drop_request.c
  *   fault_list.c               its entries in both tables, in the order of the help
+ *   launcher/protocol/request_rows.h   the fields of its request
  *   server/faults/NAME.c       if it acts inside the server: `NAME_messages` with its control message, and its name in
  *                              server/faults/message_tables.c
  *   tests/e2e/faults/test_NAME.py
+ *   tests/fixtures/calls.py    a call of its method, which each fixture then runs
  *
  * and run `make update`.
  *

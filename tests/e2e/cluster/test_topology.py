@@ -186,7 +186,7 @@ class Topology(launcher_case.Case):
         folder = self.cluster()
         first = self.up_at_port(folder, "2", "--port-step", "10")
         self.ok(folder, "down")
-        self.ok(folder, "up")
+        self.assertIn("--port-step 10", self.pc(folder, "up")[2])
         self.assertEqual(self.client_ports(folder), [first, first + 10])
         for wrong in (["--port-step", "10"], ["--port", "65000", "--port-step", "300"]):
             self.assertEqual(self.pc(self.cluster("other"), "up", "3", *wrong)[0], 2)
