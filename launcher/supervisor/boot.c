@@ -165,6 +165,7 @@ int boot_cluster(const struct boot *b, struct control *control, json_t **end)
     /* A temporary ensemble has a new folder, in which no other command can start a supervisor. */
     if (b->ephemeral) return launch(b, control, end);
 
+    if (!made_can_open(b->cluster->dir, &why)) return talk_fail(EXIT_REFUSED, why);
     int lock = lock_startup(b->cluster);
     int exit_code = reach_or_launch(b, control, end);
     if (lock >= 0) close(lock);

@@ -251,6 +251,18 @@ struct authority *authority_load(struct slice cert, struct slice key)
     return NULL;
 }
 
+bool authority_has_name(struct slice cert, const char *name)
+{
+    char none[] = "";
+    BIO *certs = BIO_new_mem_buf(cert.p, cert.len);
+    X509 *x = PEM_read_bio_X509(certs, NULL, NULL, none);
+    bool has = x && X509_check_host(x, name, 0, X509_CHECK_FLAG_ALWAYS_CHECK_SUBJECT, NULL) == 1;
+    X509_free(x);
+    BIO_free(certs);
+    ERR_clear_error();
+    return has;
+}
+
 void authority_free(struct authority *a)
 {
     if (!a) return;

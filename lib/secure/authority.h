@@ -28,6 +28,8 @@ struct authority *authority_new(const char *name, int days, char **why);
 /* Loads an authority from its certificate and its private key in PEM. Returns NULL if they are damaged, do not belong
  * together, or have expired. */
 struct authority *authority_load(struct slice cert, struct slice key);
+/* Returns true if the certificate in PEM has this common name, even if it has expired. */
+bool authority_has_name(struct slice cert, const char *name);
 void authority_free(struct authority *a);
 
 /* Appends the certificate and the private key in PEM. */

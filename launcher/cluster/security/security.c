@@ -16,6 +16,7 @@
 #include "base/xalloc.h"
 #include "client/shell/terminal.h"
 #include "launcher/cluster/network/hostnames.h"
+#include "launcher/cluster/security/foreign_files.h"
 #include "launcher/cluster/setup/records/made.h"
 #include "os/files/remedy.h"
 #include "os/files/text.h"
@@ -99,6 +100,14 @@ static bool make_users(char **why)
     return ok;
 }
 
+bool security_has_users(void)
+{
+    struct jaas j;
+    bool has_quorum_user = jaas_read(&j, SECURITY_FOLDER "/jaas.conf", "QuorumServer", NULL) == 0;
+    jaas_free(&j);
+    return has_quorum_user && access(SECURITY_FOLDER "/client-jaas.conf", R_OK) == 0;
+}
+
 /* Adds the user as which the servers authenticate to each other, if jaas.conf does not contain it. */
 static bool make_quorum_user(char **why)
 {
@@ -170,6 +179,14 @@ static struct authority *load_authority(void)
     return a;
 }
 
+bool security_has_authority(void)
+{
+    struct authority *a = load_authority();
+    bool has = a != NULL;
+    authority_free(a);
+    return has;
+}
+
 bool security_put_list(char *const *files, size_t n, char **why)
 {
     struct authority *a = load_authority();
@@ -202,7 +219,7 @@ static struct authority *open_authority(char **why)
     struct authority *a = load_authority();
     if (a) return a;
     struct bytes cert = {0}, key = {0}, trust = {0}, jks = {0};
-    a = authority_new("pseudo-cluster test CA", VALID_DAYS, why);
+    a = authority_new(AUTHORITY_NAME, VALID_DAYS, why);
     bool made = a && authority_put_trust(a, STORE_PASSWORD, &trust, &jks, why) == 0;
     if (made) authority_put(a, &cert, &key);
     unlink(SECURITY_FOLDER "/client.pem");
@@ -313,7 +330,7 @@ static void drop_files(const struct member *m, enum certificate_use use, bool ha
     char *name = name_files(m, use, has_fault);
     for (size_t i = 0; i < sizeof formats / sizeof *formats; i++) {
         char *path = xasprintf(SECURITY_FOLDER "/%s.%s", name, formats[i]);
-        unlink(path); /* it may not exist */
+        if (access(path, F_OK) == 0 && certificate_is_ours(strchr(path, '/') + 1)) unlink(path);
         free(path);
     }
     free(name);

@@ -22,6 +22,7 @@
 #include "launcher/cluster/cluster.h"
 
 #define SECURITY_FOLDER "security"
+#define AUTHORITY_NAME  "pseudo-cluster test CA"
 /* Password of the PKCS #12 and JKS stores. It protects nothing, but Java requires one. */
 #define STORE_PASSWORD "changeit"
 
@@ -44,6 +45,9 @@ enum certificate_use { CERTIFICATE_FOR_CLIENTS, CERTIFICATE_FOR_SERVERS, CERTIFI
  * With SASL, creates the users if they are missing. The current directory must be the cluster's folder. Returns false
  * with *why on failure. */
 bool security_make(const struct cluster *c, const struct member *m, char **why);
+/* Return true if the folder has a valid authority, or all users of SASL, so that security_make() only reads them. */
+bool security_has_authority(void);
+bool security_has_users(void);
 /* Deletes the certificates and private keys of a member that was removed. The current directory must be the cluster's
  * folder. */
 void security_drop(const struct member *m);

@@ -6,6 +6,7 @@
 #include "launcher/cluster/apache/release.h"
 #include "launcher/cluster/attached.h"
 #include "launcher/cluster/network/relay.h"
+#include "launcher/cluster/security/foreign_files.h"
 #include "launcher/cluster/setup/clean/clean.h"
 #include "launcher/cluster/setup/records/made.h"
 #include "launcher/cluster/setup/records/modes.h"
@@ -56,6 +57,11 @@ static bool prepare_attached(struct cluster *c, struct failure *f)
     return attached_store(c, &f->text);
 }
 
+static bool spare_users_files(const struct cluster *c, struct failure *f)
+{
+    return foreign_files_check(&c->topology, &f->text) || failure_set_exit(f, EXIT_REFUSED);
+}
+
 bool cluster_prepare(struct cluster *c, size_t n, find_abandoned_fn *find, struct ports *ports, struct failure *f)
 {
     if (c->attached) return prepare_attached(c, f);
@@ -64,6 +70,7 @@ bool cluster_prepare(struct cluster *c, size_t n, find_abandoned_fn *find, struc
     bool ok = false;
     struct plan plan = {0};
     if (!make_plan(&plan, c, n, ".", f)) goto out;
+    if (!spare_users_files(c, f)) goto out;
     if (!reserve_ports(c, &plan, ports, f)) goto out;
 
     /* Other voters need the newest history. A log in an older layout is readable only after its migration. */
@@ -125,6 +132,7 @@ bool cluster_prepare_newcomer(struct cluster *c, const struct member *wanted, st
     survey_read(&plan.survey, c, &plan.leaving);
     if (!plan_check_members(&plan, c, f)) goto out;
     if (!confs_verify(c, &plan, f)) goto out;
+    if (!spare_users_files(c, f)) goto out;
     if (!reserve_ports(c, &plan, ports, f)) goto out;
 
     ok = write_members(c, &plan, ports, f);

@@ -11,7 +11,6 @@
 
 #include "base/text/typed.h"
 #include "base/xalloc.h"
-#include "launcher/cluster/setup/records/made.h"
 #include "launcher/protocol/services.h"
 #include "launcher/system/exits.h"
 #include "launcher/system/limits.h"
@@ -487,11 +486,8 @@ __attribute__((noreturn)) static void keep(struct cluster_handle *ensemble, cons
     enter_surroundings(spec);
     prepare(&k);
 
-    char *why = NULL, *name = xasprintf(SERVICE_LOG, spec->name), *path = cluster_path(&ensemble->cluster, name);
-    made_expect(ensemble->cluster.dir, name);
-    if (!service_log_open(&k.log, path, &why)) refuse(EXIT_FAILED, why);
-    free(name);
-    free(path);
+    char *why = NULL;
+    if (!service_log_open(&k.log, ensemble->cluster.dir, spec->name, &why)) refuse(EXIT_FAILED, why);
 
     register_service(&k);
     close(RESULT_FD);

@@ -9,7 +9,9 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
+#include "launcher/cluster/setup/records/made.h"
 #include "launcher/cluster/setup/records/modes.h"
+#include "launcher/protocol/services.h"
 #include "launcher/testing/services/service_excerpt.h"
 #include "os/files/remedy.h"
 
@@ -24,25 +26,36 @@ enum {
 
 /* --- the file --- */
 
-bool service_log_open(struct service_log *log, const char *path, char **why)
+bool service_log_open(struct service_log *log, const char *dir, const char *service, char **why)
 {
+    char *name = xasprintf(SERVICE_LOG, service), *path = xasprintf("%s/%s", dir, name);
+    made_expect(dir, name);
     *log = (struct service_log){.fd = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, PRIVATE_FILE)};
     if (log->fd >= 0) fchmod(log->fd, PRIVATE_FILE); /* the file of an earlier service can have another mode */
     if (log->fd < 0) *why = xasprintf("cannot write %s: %s; %s", path, strerror(errno), file_remedy(errno));
+
+    off_t size = log->fd >= 0 ? lseek(log->fd, 0, SEEK_END) : 0;
+    if (size > 0) {
+        struct made_record record = made_read(dir);
+        if (!made_is(&record, dir, MADE_FILE, name)) log->start = size;
+        made_free(&record);
+    }
+    free(path);
+    free(name);
     return log->fd >= 0;
 }
 
 void service_log_clear(struct service_log *log)
 {
-    log->size = ftruncate(log->fd, 0) == 0 ? 0 : lseek(log->fd, 0, SEEK_END);
+    log->size = ftruncate(log->fd, log->start) == 0 ? log->start : lseek(log->fd, 0, SEEK_END);
 }
 
 /* The file keeps its name and its inode, so that a reader can follow it. */
 static void drop_beginning(struct service_log *log)
 {
     char chunk[CHUNK_BYTES];
-    const off_t dropped = log->size - KEPT_BYTES;
-    off_t kept = 0;
+    const off_t dropped = log->size - log->start - KEPT_BYTES;
+    off_t kept = log->start;
     for (ssize_t n; (n = pread(log->fd, chunk, sizeof chunk, dropped + kept)) > 0; kept += n)
         if (pwrite(log->fd, chunk, (size_t)n, kept) != n) break;
     if (ftruncate(log->fd, kept) == 0) log->size = kept;
@@ -54,7 +67,7 @@ void service_log_add(struct service_log *log, struct slice output)
     size_t n_recent = bytes_waiting(&log->recent);
     if (n_recent > (size_t)2 * END_BYTES) bytes_consume(&log->recent, n_recent - END_BYTES);
 
-    if (log->size + output.len > KEPT_BYTES + SLACK_BYTES) drop_beginning(log);
+    if (log->size - log->start + output.len > KEPT_BYTES + SLACK_BYTES) drop_beginning(log);
     ssize_t n = pwrite(log->fd, output.p, (size_t)output.len, log->size);
     if (n > 0) log->size += n;
 }

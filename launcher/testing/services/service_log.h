@@ -10,12 +10,14 @@
 struct service_log {
     int fd;
     off_t size;
+    off_t start;         /* the bytes before it belong to a file that the launcher has not made, and always stay */
     struct bytes recent; /* the end of the output since service_log_take_end() */
 };
 
-/* Opens or creates the file, and keeps its content. Returns false with *why, which the caller frees. */
-bool service_log_open(struct service_log *log, const char *path, char **why);
-/* Empties the file. */
+/* Opens or creates the log of a service in the cluster's folder `dir`, and keeps its content. Returns false with *why,
+ * which the caller frees. */
+bool service_log_open(struct service_log *log, const char *dir, const char *service, char **why);
+/* Deletes the output of earlier services. */
 void service_log_clear(struct service_log *log);
 /* Appends output, and keeps at least the last 10 MB. It drops the output if the disk is full, so that the service
  * continues. */

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
+#include "launcher/cluster/security/foreign_files.h"
 #include "launcher/cluster/setup/clean/clean_private.h"
 #include "launcher/system/inside.h"
 #include "store/dir.h"
@@ -134,12 +135,7 @@ static const struct {
     {"saves", "*/"},
     {"saves/*", "save.json snapshot.#.db snapshot.#.db.tmp"},
 
-    {"security", "ca.pem ca.key ca.p12 ca.jks ca.crl ca.crl.pem crl.url"},
-    {"security", "client.pem client.crt client.key client.p12 client.jks"},
-    {"security", "zoo#.pem zoo#.p12 zoo#.jks zoo#-quorum.pem zoo#-quorum.p12 zoo#-quorum.jks"},
-    {"security", "zoo#*-fault.pem zoo#*-fault.p12 zoo#*-fault.jks"},
-    {"security", "jaas.conf client-jaas.conf kerberos-jaas.conf client-kerberos-jaas.conf krb5.conf"},
-    {"security", "service.keytab quorum.keytab client.keytab client.ccache kdc/"},
+    {"security", AUTHORITY_FILES " " CERTIFICATE_FILES " " SASL_FILES " " KERBEROS_FILES " kdc/"},
     {"security/kdc", "kdc.conf setup.log stash acl principal principal.ok principal.kadm5 principal.kadm5.lock"},
 };
 

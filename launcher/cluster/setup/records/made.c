@@ -123,6 +123,22 @@ static void put_users_files(struct bytes *b, const char *dir, const char *run)
     folder_list_free(&files);
 }
 
+bool made_can_open(const char *dir, char **why)
+{
+    /* Other names in run/ are specific to the launcher, or are used only in temporary folders. */
+    static const char *const names[] = {"run/pids",     "run/members",  "run/owner",  "run/hosts",
+                                        "run/headless", "run/protocol", "run/ledger", "run/reset"};
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        /* In this order, a file of a concurrent `up` is never taken for the user's. */
+        if (!exists(dir, names[i]) || has_cluster_files(dir)) continue;
+        *why =
+            xasprintf("a cluster in %s would replace your %s; move it, or give the cluster its own folder with -C DIR",
+                      dir, names[i]);
+        return false;
+    }
+    return true;
+}
+
 void made_open(const char *dir)
 {
     char *run = xasprintf("%s/run", dir);

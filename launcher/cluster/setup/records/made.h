@@ -56,6 +56,8 @@ struct made_record {
     bool is_outdated;  /* the file has further lines, lines of format 1, or the identities of another folder */
 };
 
+/* Returns false with *why if the user has a folder run/ with a file that a cluster would replace. */
+bool made_can_open(const char *dir, char **why);
 /* Creates run/ and the record if they are missing. */
 void made_open(const char *dir);
 /* Returns true if the path is inside `dir`, or if it begins there and leaves through a link. Other folders are never
