@@ -20,6 +20,7 @@
 #include "launcher/protocol/services.h"
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/system/sandbox.h"
+#include "launcher/system/secrets.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/advice.h"
 #include "launcher/terminal/progress.h"
@@ -101,15 +102,15 @@ static void print_outcome(const struct show *show, const json_t *end, const stru
     talk_print(&b);
 }
 
-/* Returns the command line without the program's name, "kill leader --power-loss", which the caller frees. negative: an
- * operand that argv does not contain, or NULL. */
+/* Returns the command line without the program's name, "kill leader --power-loss", which the caller frees. Its secrets
+ * are masked. negative: an operand that argv does not contain, or NULL. */
 static char *line_text(const char *verb, int argc, char **argv, const char *negative)
 {
     struct bytes b = {0};
     bytes_printf(&b, "%s", verb);
     for (int i = 1; i < argc + (negative ? 1 : 0); i++) {
         bytes_u8(&b, ' ');
-        put_word(&b, i < argc ? argv[i] : negative);
+        secrets_put_word(&b, argv[i - 1], i < argc ? argv[i] : negative, put_word);
     }
     return bytes_text(&b);
 }

@@ -28,12 +28,6 @@ bool setting_is_secret(const char *key)
     return option ? (option->flags & CONF_SECRET) != 0 : contains_any(key, secret_words);
 }
 
-bool variable_is_secret(const char *name)
-{
-    static const char *const further_words[] = {"key", "pass", "auth", "credential", NULL};
-    return contains_any(name, secret_words) || contains_any(name, further_words);
-}
-
 /* --- options --- */
 
 /* The value of such an option is a name, a separator, and the part that can be secret. */
@@ -41,7 +35,7 @@ static const struct secret_option {
     const char *word;
     const char *separators;
     bool (*is_secret)(const char *name); /* NULL: the value is always secret */
-} secret_options[] = {{"--set", "=: \t", setting_is_secret}, {"--env", "=", variable_is_secret}, {"--auth", ":", NULL}};
+} secret_options[] = {{"--set", "=: \t", setting_is_secret}, {"--env", "=", NULL}, {"--auth", ":", NULL}};
 
 /* Returns the option with which the text begins, or NULL. */
 static const struct secret_option *option_at(const char *text)
@@ -51,6 +45,18 @@ static const struct secret_option *option_at(const char *text)
     return NULL;
 }
 
+/* Returns the length of the name with which a value begins, or -1 if the value has no secret part. */
+static int secret_name_len(const struct secret_option *option, const char *value)
+{
+    const size_t blanks = strspn(value, " \t"), len = strcspn(value + blanks, option->separators);
+    if (!value[blanks + len]) return -1;
+
+    char *name = xasprintf("%.*s", (int)len, value + blanks);
+    const bool is_secret = !option->is_secret || option->is_secret(name);
+    free(name);
+    return is_secret ? (int)(blanks + len) : -1;
+}
+
 /* --- texts --- */
 
 static bool is_quote(char c)
@@ -58,86 +64,95 @@ static bool is_quote(char c)
     return c == '\'' || c == '"';
 }
 
-/* Returns the quote that closes the one before p, or NULL. */
-static const char *closing_quote(const char *p, char quote)
+/* Returns the quote that closes the one at `open`, or else the end of the line. A backslash escapes a double quote. It
+ * escapes a single one in Python, but not in a shell, so it does only if a further one follows. */
+static const char *closing_quote(const char *open)
 {
-    for (; *p && *p != quote; p++)
-        if (quote == '"' && *p == '\\' && p[1]) p++;
-    return *p ? p : NULL;
+    const char *p = open + 1, *escaped = NULL;
+    for (; *p && *p != '\n' && *p != *open; p++) {
+        if (*p != '\\' || !p[1] || p[1] == '\n') continue;
+        if (*++p == '\'' && *open == '\'') escaped = p;
+    }
+    return *p != *open && escaped ? escaped : p;
 }
 
-/* Appends the shell word at p without its quotes, and returns its end. */
-static const char *read_word(struct bytes *word, const char *p)
+/* Returns true if a word can end before this character, as in a list or at the end of a sentence. */
+static bool follows_word(char c)
+{
+    return !c || isspace((unsigned char)c) || strchr(",.;:)]}", c);
+}
+
+/* Returns the end of the word at `start`, which is on the same line. */
+static const char *word_end(const char *start)
 {
     static const char printed[] = "\"$(printf '"; /* the form of put_portable_word() */
-    while (*p && !strchr(" \t\r\n;&|<>()`", *p)) {
-        const bool is_printed = strncmp(p, printed, strlen(printed)) == 0;
-        if (is_printed) p += strlen(printed) - 1;
-        if (p[0] == '$' && p[1] == '\'') p++;
+    const char *p = start, *unquoted = start;
+    while (*p && !isspace((unsigned char)*p)) {
         if (!is_quote(*p)) {
-            if (*p == '\\' && p[1]) p++;
-            bytes_u8(word, (uint8_t)*p++);
+            p += *p == '\\' && p[1] && p[1] != '\n' ? 2 : 1;
             continue;
         }
 
-        /* A quote without a partner closes a text around the command, or opens a value whose end was cut off. */
-        const char *last = closing_quote(p + 1, *p);
-        const bool may_open = word->len == 0 || p[-1] == '=';
-        if (!last && !may_open) break;
+        /* Within a word, a quote can also close a text around the whole command. */
+        const bool begins_value = p == start || p[-1] == '=' || p[-1] == '$';
+        const bool continues_quotes = *p == '\'' && p > start && is_quote(p[-1]); /* as in 'a'\'' b' */
+        const bool is_printed = strncmp(p, printed, strlen(printed)) == 0;
+        const char *close = closing_quote(is_printed ? p + strlen(printed) - 1 : p);
+        const bool is_closed = is_quote(*close);
+        if (!begins_value && follows_word(p[1]) && !(continues_quotes && is_closed)) return p;
+        if (!is_closed && begins_value) return close;
 
-        const size_t len = last ? (size_t)(last - p - 1) : strcspn(p + 1, "\n");
-        bytes_put(word, p + 1, len);
-        p += 1 + len + (last != NULL);
-        if (is_printed && strchr(p, '"')) p = strchr(p, '"') + 1;
+        p = is_closed ? close + 1 : p + 1;
+        if (is_printed && is_closed) p += strcspn(p, "\"\n") + (p[strcspn(p, "\"\n")] == '"');
+        if (is_closed && follows_word(*p)) return p;
+        unquoted = p;
     }
+
+    /* These signs separate commands, or the words of a list. */
+    while (p > unquoted && strchr(";,)]`", p[-1])) p--;
     return p;
 }
 
-/* Returns the start of the next word if the text begins with a separator of words, or else NULL. */
-static const char *next_word(const char *text)
-{
-    const char *p = text;
-    while (isspace((unsigned char)*p) || (p[0] == '\\' && p[1] == '\n')) p++;
-    return p > text ? p : NULL;
-}
-
-/* Returns the masked form of the option's value, which the caller frees, or NULL if the value is not secret. */
-static char *masked_value(const struct secret_option *option, const char *value)
-{
-    value += strspn(value, " \t");
-    const size_t len = strcspn(value, option->separators);
-    if (!value[len]) return NULL;
-
-    char *name = xasprintf("%.*s", (int)len, value), *masked = NULL;
-    if (!option->is_secret || option->is_secret(name))
-        masked = xasprintf("%s%c" SECRET_MASK, name, *option->separators);
-    free(name);
-    return masked;
-}
-
-/* Copies the text from *copied to the end of the option at `at`, if its value is secret, and advances *copied. */
-static void mask_option(struct bytes *b, const char **copied, const char *at, const struct secret_option *option)
+/* Returns the word with the value of the option at `at`, or NULL. The forms are `--env A=b`, `--env=A=b`,
+ * `'--env=A=b c'`, and two words of a list such as `'--env', 'A=b c'`. after: the end of the text that is done. */
+static const char *value_word(const char *after, const char *at, const struct secret_option *option)
 {
     const char *behind = at + strlen(option->word);
-    const bool is_quoted = at > *copied && is_quote(at[-1]);
-    const bool is_joined = *behind == '=';
+    const bool is_quoted = at > after && is_quote(at[-1]);
+    if (*behind == '=') return is_quoted ? at - 1 : at;
 
-    /* The forms are `--set A=b`, `'--set' 'A=b'`, `--set=A=b` and `'--set=A=b c'`. */
-    const char *start = is_joined ? at : next_word(is_quoted && *behind == at[-1] ? behind + 1 : behind);
-    if (is_joined && is_quoted && closing_quote(at, at[-1])) start--;
+    if (is_quoted && behind[0] == '\\' && behind[1] == at[-1]) behind++;
+    if (is_quoted && *behind == at[-1]) behind++;
+    const char *p = behind + (*behind == ',');
+    while (isspace((unsigned char)*p) || (p[0] == '\\' && (p[1] == '\n' || p[1] == '"'))) p++;
+    return p > behind ? p : NULL;
+}
+
+/* If the value of the option at `at` is secret, appends the text from *copied to the end of that value, and advances
+ * *copied. */
+static void mask_option(struct bytes *b, const char **copied, const char *at, const struct secret_option *option)
+{
+    const char *start = value_word(*copied, at, option);
     if (!start) return;
 
-    struct bytes word = {0};
-    const char *end = read_word(&word, start);
-    const int prefix = is_joined ? (int)strlen(option->word) + 1 : 0;
-    char *text = bytes_text(&word), *masked = masked_value(option, text + prefix);
-    if (masked) {
-        if (is_joined && start > *copied && start[-1] == '$') start--;
-        bytes_printf(b, "%.*s%.*s%s", (int)(start - *copied), *copied, prefix, text, masked);
-        *copied = end;
-    }
-    free(masked);
-    free(text);
+    /* The name follows the quotes, and the option if that is in the same word. */
+    const char *end = word_end(start), *name = start <= at ? at + strlen(option->word) + 1 : start;
+    static const char *const openings[][2] = {
+        {"\"$(printf '", "')\""}, {"$'", "'"}, {"'", "'"}, {"\"", "\""}, {"", ""}};
+    const char *quoted = start < at ? start : name;
+    size_t kind = 0;
+    while (strncmp(quoted, openings[kind][0], strlen(openings[kind][0])) != 0) kind++;
+    if (quoted == name) name += strlen(openings[kind][0]);
+    if (name >= end) return;
+
+    char *value = xasprintf("%.*s", (int)(end - name), name);
+    const int len = secret_name_len(option, value);
+    free(value);
+    if (len < 0) return;
+
+    bytes_printf(b, "%.*s%c" SECRET_MASK "%s", (int)(name + len - *copied), *copied, *option->separators,
+                 openings[kind][1]);
+    *copied = end;
 }
 
 char *secrets_masked(const char *text)
@@ -153,10 +168,33 @@ char *secrets_masked(const char *text)
     return bytes_text(&b);
 }
 
-char *secrets_masked_setting(const char *line)
+/* --- words --- */
+
+char *secrets_masked_word(const char *before, const char *word)
 {
-    char *masked = masked_value(option_at("--set"), line);
-    return masked ? masked : xstrdup(line);
+    const struct secret_option *option = before ? option_at(before) : NULL;
+    int prefix = 0;
+    if (!option || strcmp(before, option->word) != 0) {
+        option = option_at(word);
+        prefix = option ? (int)strlen(option->word) + 1 : 0;
+        if (option && word[prefix - 1] != '=') option = NULL;
+    }
+
+    /* Any other word can be a script, as after `sh -c`. */
+    const int len = option ? secret_name_len(option, word + prefix) : -1;
+    return len < 0 ? secrets_masked(word) : xasprintf("%.*s%c" SECRET_MASK, prefix + len, word, *option->separators);
+}
+
+void secrets_put_word(struct bytes *b, const char *before, const char *word, put_word_fn *put)
+{
+    /* A mask at the end needs no quotes, because the user replaces it. */
+    char *masked = secrets_masked_word(before, word);
+    const size_t len = strlen(masked), n_mask = strlen(SECRET_MASK);
+    const bool ends_with_mask = strcmp(masked, word) != 0 && strcmp(masked + len - n_mask, SECRET_MASK) == 0;
+    if (ends_with_mask) masked[len - n_mask] = '\0';
+    put(b, masked);
+    if (ends_with_mask) bytes_printf(b, SECRET_MASK);
+    free(masked);
 }
 
 /* --- JSON --- */
@@ -165,18 +203,10 @@ char *secrets_masked_setting(const char *line)
 static json_t *masked_string(json_t *string, const json_t *before)
 {
     const char *text = json_string_value(string), *word = json_string_value(before);
-    const struct secret_option *option = word ? option_at(word) : NULL, *joined = option_at(text);
-    char *masked = option && strcmp(word, option->word) == 0 ? masked_value(option, text) : NULL;
+    if (!strstr(text, "--") && !(word && option_at(word))) return json_incref(string);
 
-    /* The value in a word such as --env=A=b has no quotes, so it ends with the string. */
-    if (!masked && before && joined && text[strlen(joined->word)] == '=') {
-        char *value = masked_value(joined, text + strlen(joined->word) + 1);
-        if (value) masked = xasprintf("%s=%s", joined->word, value);
-        free(value);
-    }
-    if (!masked && strstr(text, "--")) masked = secrets_masked(text);
-
-    json_t *result = masked && strcmp(masked, text) != 0 ? json_string_nocheck(masked) : json_incref(string);
+    char *masked = word ? secrets_masked_word(word, text) : secrets_masked(text);
+    json_t *result = strcmp(masked, text) != 0 ? json_string_nocheck(masked) : json_incref(string);
     free(masked);
     return result;
 }

@@ -9,6 +9,7 @@
 #include "base/xalloc.h"
 #include "client/shell/terminal.h"
 #include "launcher/protocol/fields.h"
+#include "launcher/system/secrets.h"
 #include "launcher/testing/output/capture.h"
 #include "launcher/znodes/znode_text.h"
 
@@ -23,7 +24,7 @@ void test_command_put(struct bytes *b, char *const *command)
 {
     for (char *const *word = command; *word; word++) {
         if (word != command) bytes_u8(b, ' ');
-        put_word(b, *word);
+        secrets_put_word(b, word == command ? NULL : word[-1], *word, put_word);
     }
 }
 

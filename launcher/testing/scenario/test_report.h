@@ -20,7 +20,7 @@ struct test_result {
     const char *again;                          /* the command line of `run` */
 };
 
-/* Appends the words of a command so that a shell can repeat it. */
+/* Appends the words of a command for a report: quoted for a shell, and with their secrets masked. */
 void test_command_put(struct bytes *b, char *const *command);
 
 /* Writes the result, with its verdict (page/report.h), the answer of `why`, and the blocks of the services. A failure

@@ -311,7 +311,8 @@ static void write_tests(struct drill_output *o)
         tests[n++] = (struct scenario_test){.name = "drill", .why = *o->problem ? o->problem : "no ensemble started"};
 
     int64_t took_us = clock_us() - o->options->globals->started_us;
-    note_report(o, report_write_tests(&o->options->reports, "drill", o->options->ensemble.engine, took_us, tests, n));
+    note_report(o, report_write_tests(&o->options->reports, &o->options->again, "drill", o->options->ensemble.engine,
+                                      took_us, tests, n));
     for (size_t i = 0; i < o->n; i++) bytes_free(&details[i]);
     free(details);
     free(tests);
@@ -328,14 +329,16 @@ struct drill_page_row {
     int64_t finding;
 };
 
-static json_t *failure_verdict(const json_t *result)
+static json_t *failure_verdict(const struct drill_output *o, const json_t *result)
 {
+    char *again = again_masked(&o->options->again, FIELD(result, drill_result_line, again));
     char *headline = xasprintf("%s: %s", title_of(result), FIELD(result, drill_result_line, headline));
     json_t *verdict =
         report_verdict_json(&(struct report_verdict){.headline = headline,
                                                      .details = FIELD(result, drill_result_line, evidence),
                                                      .remedy = FIELD(result, drill_result_line, remedy),
-                                                     .again = FIELD(result, drill_result_line, again)});
+                                                     .again = again});
+    free(again);
     free(headline);
     return FIELDS_SET(verdict, drill_result_line, (before, FIELD(result, drill_result_line, before)),
                       (after, FIELD(result, drill_result_line, after)));
@@ -347,7 +350,7 @@ static void write_page(struct drill_output *o, const char *sum, bool is_good)
     for (size_t i = 0; i < o->n; i++) {
         const json_t *result = o->results[i];
         bool has_failed = has_result(result, DRILL_FAILED);
-        if (has_failed) json_array_append_new(findings, failure_verdict(result));
+        if (has_failed) json_array_append_new(findings, failure_verdict(o, result));
 
         char *text = xasprintf("%s: %s", FIELD_OR(result, drill_result_line, result, DRILL_OMITTED),
                                FIELD_OR(result, drill_result_line, summary, NOT_TRIED));

@@ -55,6 +55,20 @@ static char *take_known(const struct option_row *row, const char *value)
     return why;
 }
 
+/* A file that is no list of findings is refused, because lines would be added to it. */
+static char *take_new_known(const struct option_row *, const char *value)
+{
+    given.output.new_known = value;
+    if (!output_file_replaces_content(value)) return NULL;
+
+    char *why = NULL;
+    struct bytes text = {0};
+    known_free(&given.output.kept);
+    if (text_file_read(&text, value, &why) == 0) why = known_parse(&given.output.kept, value, bytes_text(&text));
+    bytes_free(&text);
+    return why;
+}
+
 static char *take_ignored(const struct option_row *row, const char *value)
 {
     if (*value != '/' && *value != '*')
@@ -168,11 +182,11 @@ static const struct option_row option_rows[] = {
     OPT_TYPED("known", PARAM_FILE, "FILE", take_known, NULL,
               "do not fail because of the findings that FILE lists. Each line of FILE is a pattern, or the first line "
               "of a finding as `explore` prints it. `explore` warns about lines that match no finding"),
-    OPT_FILE("write-known", "FILE", &given.output.new_known,
-             "write a file for use with --known. It contains the lines of the current --known file, and one line for "
-             "each new defect"),
+    OPT_TYPED("write-known", PARAM_FILE, "FILE", take_new_known, NULL,
+              "write a file for use with --known. It keeps its lines, and gets those of the --known file and one for "
+              "each new defect, if it lacks them"),
     FAULT_REPORT_ROWS(given.output.reports, "write a web page that explains each finding and its remedy"),
-    OPT_FILE("record", "FILE", &given.record, "write the requests, output and data of all runs to this file"),
+    OPT_RECORDING(&given.record, "write the requests, output and data of all runs to this file"),
     OPT_FILE("replay", "FILE", &given.replay,
              "print the results from a file that --record wrote; needs no command and no server"),
     OPT_FLAG("steps", &given.steps,
@@ -289,6 +303,7 @@ static int replay(struct explore_command *r)
     r->output.again.command = recording.command;
     r->explore.search = recording.is_of_races ? SEARCH_RACES : SEARCH_FAULTS;
     bytes_printf(&r->output.again.options, "%s", recording.options);
+    bytes_printf(&r->output.again.masked_options, "%s", recording.options);
     r->output.is_replay = true;
 
     struct explore_summary summary;
@@ -316,7 +331,7 @@ static int run_explore(const struct command *self, struct globals *g, int argc, 
         return talk_fail(EXIT_USAGE, why);
     given.explore.recording = recording.stream;
     given.explore.setup.records = given.record != NULL;
-    given.explore.repeated = bytes_slice(&given.output.again.options);
+    given.explore.repeated = bytes_slice(&given.output.again.masked_options);
 
     topology_drop_requirements(&given.topology);
     /* For the late write, a read must not wait for the disk, as on a server of an ensemble. */

@@ -55,6 +55,14 @@ static json_t *contents_json(const struct contents *c)
     return list;
 }
 
+/* Steals the reference. Only a command and its output are masked, because a replay compares the names of znodes. */
+static json_t *masked(json_t *value)
+{
+    json_t *result = secrets_masked_json(value);
+    json_decref(value);
+    return result;
+}
+
 /* The output of a run that has passed is no evidence, and is left out. */
 static json_t *evidence_json(const char *kind, const struct evidence *e)
 {
@@ -62,8 +70,8 @@ static json_t *evidence_json(const char *kind, const struct evidence *e)
     json_t *line =
         json_pack("{s:s, s:o, s:i, s:b, s:b, s:b, s:b, s:o, s:o, s:o}", "is", kind, "fault", word_json(fault), "exit",
                   e->exit, "hung", e->hung, "killed", e->killed, "has_service", e->has_service, "of_service",
-                  e->of_service, "output", text_json(e->exit != 0 ? bytes_slice(&e->output) : SLICE_OF("")), "znodes",
-                  contents_json(&e->contents), "log", log_json(&e->log, &e->record));
+                  e->of_service, "output", masked(text_json(e->exit != 0 ? bytes_slice(&e->output) : SLICE_OF(""))),
+                  "znodes", contents_json(&e->contents), "log", log_json(&e->log, &e->record));
     free(fault);
     return line;
 }
@@ -71,9 +79,7 @@ static json_t *evidence_json(const char *kind, const struct evidence *e)
 /* Steals the reference. Each line is flushed, so that the file of a killed exploration can be replayed. */
 static void write_line(struct recorder *r, json_t *line)
 {
-    json_t *masked = secrets_masked_json(line);
-    json_dumpf(masked, r->file, JSON_COMPACT);
-    json_decref(masked);
+    json_dumpf(line, r->file, JSON_COMPACT);
     fputc('\n', r->file);
     fflush(r->file);
     json_decref(line);
@@ -92,7 +98,7 @@ void recorder_begin(struct recorder *r, const struct explore_options *o, const s
     json_t *command = json_array();
     for (char **word = o->setup.command; word && *word; word++) json_array_append_new(command, word_json(*word));
     write_line(r, json_pack("{s:s, s:i, s:o, s:o, s:b, s:b, s:b, s:o, s:o, s:I, s:I}", "is", "recording", "format",
-                            RECORDING_FORMAT, "command", command, "options", text_json(o->repeated), "races",
+                            RECORDING_FORMAT, "command", masked(command), "options", text_json(o->repeated), "races",
                             o->search == SEARCH_RACES, "strict", usual->is_strict, "test", usual->is_test, "ignored",
                             text_json(usual->ignored), "aliases", word_json(x->aliases), "pause_most_us",
                             (json_int_t)usual->pause_most_us, "requests", (json_int_t)requests));
@@ -204,6 +210,10 @@ static bool read_head(struct recording *r, json_t *line)
     json_t *command;
     json_int_t pause_most_us, requests;
     int races, strict, test;
+
+    /* A recording of an earlier release has masks only for some names. */
+    json_object_set_new(line, "command", secrets_masked_json(json_object_get(line, "command")));
+    json_object_set_new(line, "options", secrets_masked_json(json_object_get(line, "options")));
     if (json_unpack(line, "{s:o, s:s, s:b, s:b, s:b, s:s, s:s, s:I, s:I}", "command", &command, "options", &r->options,
                     "races", &races, "strict", &strict, "test", &test, "ignored", &ignored, "aliases", &r->aliases,
                     "pause_most_us", &pause_most_us, "requests", &requests) != 0)

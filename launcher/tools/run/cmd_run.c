@@ -65,8 +65,8 @@ static const struct option_row option_rows[] = {
         "tap", &given.report.formats.tap,
         "print the results as TAP 13. The fault script, COMMAND and each `assert` in the script appear as separate "
         "tests. Other output goes to standard error"),
-    OPT_REPORT("junit", &given.report.formats.junit,
-               "write the test results to this file as JUnit XML, with the same tests as --tap"),
+    OPT_JUNIT(&given.report.formats.junit,
+              "write the test results to this file as JUnit XML, with the same tests as --tap"),
     OPT_FLAG("allow-missed-faults", &given.report.allows_missed,
              "do not fail the run if a fault is never triggered; only print a warning. Such a fault waits for a "
              "recovery step (--at) or a client request that never occurs"),
@@ -332,7 +332,10 @@ static int take_options(const struct command *self, struct globals *g, int argc,
     struct again again = {.omitted = ""};
     *over = true;
     if (!again_parse(&again, self, g, argc, argv, &exit)) return exit;
-    w->again = again_line(&again, "");
+    char *whole = again_line(&again, "");
+    w->again = again_masked(&again, whole);
+    free(whole);
+    again_free(&again);
     if (optind < argc) w->command = argv + optind;
     if (!w->command && !w->scenario) return command_usage(self, "a command is missing, for example: run -- make test");
     if (!w->scenario && (w->report.formats.tap || w->report.formats.junit))

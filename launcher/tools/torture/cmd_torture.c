@@ -108,7 +108,7 @@ static const struct option_row option_rows[] = {
                  "add this line to the zoo.cfg of every server; can be repeated", .repeats = true),
     OPT_NUMBER("jobs", "N", &given.jobs, 1, WORKERS_MOST,
                "number of ensembles that run in parallel (default: depends on the number of processors)"),
-    OPT_REPORT("junit", &given.reports.junit, "write a JUnit XML file with a test for each trial"),
+    OPT_JUNIT(&given.reports.junit, "write a JUnit XML file with a test for each trial"),
     OPT_REPORT("report", &given.reports.html, "write a web page with the table of results and a replay of each trial"),
     {0}};
 

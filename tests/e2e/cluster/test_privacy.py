@@ -130,17 +130,28 @@ class Secrets(Case):
         script.write_text(f"set -x\nrestart 1 --set {PASSWORD}=hush\\'\nfalse\n")
         self.assert_masked(1, "run --faults", str(script))
 
+    def test_a_mask_keeps_the_error_behind_it(self) -> None:
+        html = self.top / "report.html"
+        script = """printf "Command 'x --env A=hush' failed\\n"; echo the disk is "fu""ll"; echo "'b'"; exit 1"""
+        self.assertEqual(self.pc(None, "run", "-n", "1", "--report", str(html), "--", "sh", "-c", script)[0], 1)
+        self.assertIn("the disk is full", html.read_text())
+        self.assertNotIn("hush", html.read_text())
+
     @harness.slow
     def test_reports_of_drill_are_masked_and_its_output_is_not(self) -> None:
         service = [sys.executable, "-B", sample_service.__file__, "a", "crash"]
-        out = self.assert_masked(1, "drill --only session-expired --within 2s --env API_KEY=hush' --", *service)
-        self.assertRegex(out, "again: .*API_KEY=hush")
+        out = self.assert_masked(1, "drill --only session-expired --within 2s --env URL=hush' --check", "true --env 'A=a hush'", "--", *service)
+        self.assertRegex(out, "again: .*URL=hush")
 
     @harness.slow
     def test_reports_and_the_recording_of_explore_are_masked(self) -> None:
         recording = self.top / "runs.jsonl"
         script = '"$0" -server "$ZOOKEEPER_CONNECT" create /a || { echo wrong; exit 1; }'
-        self.assert_masked(1, "explore --record", str(recording), "--", "sh", "-c", script, program("zkcli"))
+        words = ["--env", "URL=it's\nhush", "x --env 'A=a hush'"]
+        live = self.assert_masked(1, "explore --record", str(recording), "--", "sh", "-c", script, program("zkcli"), *words)
+        self.assertRegex(live, "again: .*hush")
+        status, replayed, _ = self.pc(None, "explore", "--replay", str(recording))
+        self.assertEqual((status, "hush" in replayed, "URL=***" in replayed), (1, False, True), replayed)
         self.assertIn(f"{PASSWORD}=***", recording.read_text())
         self.assertNotIn("hush", recording.read_text())
 

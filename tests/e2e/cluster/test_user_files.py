@@ -13,6 +13,8 @@ import needs
 from ensemble import DEADLINE, program
 from zkserver_case import zkserver
 
+FORMER_PAGE = "<!doctype html><title>pseudo-cluster</title>former"
+
 
 def read(path):
     with open(path) as f:
@@ -50,7 +52,7 @@ class Output(Case):
             shutil.rmtree(self.out)
             os.mkdir(self.out)
             for name in ("private", "private.new", "target", "first"):
-                write(self.path(name), "<html>former")
+                write(self.path(name), FORMER_PAGE)
             os.chmod(self.path("private"), 0o600)
             os.symlink("target", self.path("link"))
             os.symlink("made", self.path("dangling"))
@@ -63,7 +65,7 @@ class Output(Case):
                 self.assertRegex(read(self.path(name)), "secret|</html>", name)
             self.assertEqual(stat.S_IMODE(os.stat(self.path("private")).st_mode), 0o600)
             self.assertTrue(os.path.islink(self.path("link")) and os.path.islink(self.path("dangling")))
-            self.assertEqual(read(self.path("private.new")), "<html>former")
+            self.assertEqual(read(self.path("private.new")), FORMER_PAGE)
             self.assertEqual(set(os.listdir(self.out)), names | {"made"})
 
     def test_acls_stay(self):
@@ -128,10 +130,17 @@ class Output(Case):
                 self.assertEqual((status, "would replace" in err), (2, True), command)
         self.assertIn("INFO", read(log))
 
-        for former in ("", "<?XML?>", "<!doctype html>", "<HTML>", "<testsuites>"):
-            write(self.path("page"), former)
+        junit, recording = '<?xml version="1.0"?>\n<!-- a -->\n<testsuites/>', '{"is":"recording","format":2}'
+        others = ('<?xml version="1.0"?>\n<project><testsuite/></project>', "<!doctype html><title>shop</title>", '{"is": 1}')
+        for option, own in (("--report", FORMER_PAGE), ("--junit", junit), ("--record", recording)):
+            for former in ("", FORMER_PAGE, junit, recording, *others):
+                write(self.path("page"), former)
+                status, _, err = self.pc(None, "explore", option, self.path("page"))
+                self.assertEqual((status, "would replace" in err), (2, former not in ("", own)), (option, former))
+        write(self.path("page"), FORMER_PAGE)
+        for _ in range(2):
             self.ok(None, "run", "-n", "1", "--report", self.path("page"), "--", "true")
-            self.assertIn("</html>", read(self.path("page")))
+        self.assertIn("</html>", read(self.path("page")))
         with open(log, "a") as out:
             subprocess.run([program("pseudo-cluster"), "run", "-q", "-n", "1", "--report", log, "--", "true"], stdout=out, env=self.env, check=True,
                            timeout=self.limit)

@@ -237,6 +237,16 @@ class InCi(Case):
         self.assertEqual(status, 0, err)
         self.assertIn("set /renamed*", err)
 
+        # The file keeps its lines, accepts nothing, and gets no line twice.
+        with open(written, "w") as f:
+            f.write("# ticket 42\nset /visits, killed")
+        for more, expected in (([], (1, 3)), ([], (1, 3)), (["--known", known], (0, 5)), (["--known", written], (0, 5))):
+            status = self.shell(script, "--write-known", written, *more)[0]
+            with open(written) as f:
+                lines = f.read().splitlines()
+            self.assertEqual((status, len(lines), lines[:2]), (*expected, ["# ticket 42", "set /visits, killed"]), lines)
+        self.assertEqual(self.shell(script, "--write-known", junit)[0], 2)
+
     @harness.slow
     def test_one_error_without_a_mistake_and_with_two_paths_is_one_entry(self):
         script = 'for name in a b; do "$0" create /$name 2>/dev/null || { echo "error: cannot register /$name"; exit 1; }; done'

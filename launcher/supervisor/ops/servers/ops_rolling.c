@@ -283,7 +283,7 @@ static char *describe_change(const json_t *request)
     struct bytes b = {0};
     if (*engine) bytes_printf(&b, " with %s", engine);
     for (size_t i = 0; i < json_array_size(sets); i++) {
-        char *line = secrets_masked_setting(json_string_value(json_array_get(sets, i)));
+        char *line = secrets_masked_word("--set", json_string_value(json_array_get(sets, i)));
         bytes_printf(&b, "%s %s", b.len ? "," : " with", line);
         free(line);
     }

@@ -6,6 +6,7 @@
 
 #include "base/xalloc.h"
 #include "control/request_trace.h"
+#include "os/files/text.h"
 
 #define SEPARATOR " | "
 
@@ -112,6 +113,31 @@ enum acceptance known_match(struct known *k, const struct point *p, enum known_u
     bytes_free(&name);
     bytes_free(&title);
     return accepts;
+}
+
+static bool has_line(const struct bytes *text, struct slice wanted)
+{
+    for (struct slice rest = bytes_slice(text), line; text_line(&rest, &line);)
+        if (slice_equal(line, wanted)) return true;
+    return false;
+}
+
+/* Returns true if the file has a line with the same names, or else with the same comment. */
+static bool contains(const struct known *k, struct slice line)
+{
+    char *copy = xasprintf("%.*s", SLICE_ARG(line));
+    const char *names = without_comment(copy);
+    bool does = !*names && has_line(&k->text, line);
+    for (size_t i = 0; i < k->n && !does; i++) does = strcmp(k->lines[i].text, names) == 0;
+    free(copy);
+    return does;
+}
+
+void known_put_union(struct bytes *b, const struct known *first, const struct known *second)
+{
+    bytes_put(b, first->text.data, first->text.len);
+    for (struct slice rest = bytes_slice(&second->text), line; text_line(&rest, &line);)
+        if (!contains(first, line)) bytes_printf(b, "%.*s\n", SLICE_ARG(line));
 }
 
 void known_put_name(struct bytes *line, const struct point *p)

@@ -34,6 +34,8 @@ struct known {
 char *known_parse(struct known *k, const char *file, const char *text);
 /* Returns what the lines accept of a point, and raises the use of those that match it. */
 enum acceptance known_match(struct known *k, const struct point *p, enum known_use use);
+/* Appends the text of the first file, and the lines of the second one that it lacks. */
+void known_put_union(struct bytes *b, const struct known *first, const struct known *second);
 /* Adds a point to a line that known_parse() reads. All later requests with its name share one pattern. */
 void known_put_name(struct bytes *line, const struct point *p);
 void known_free(struct known *k);

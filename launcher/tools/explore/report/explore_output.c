@@ -307,7 +307,8 @@ static void add_finding(struct explore_output *o, struct defect *d, const struct
     finding_put_brief(&brief, x->finding.evidence, x->finding.judgement);
     defect_add(d, x->point, x->finding.judgement, bytes_text(&brief));
     if (d->n_members > 1) return;
-    char *again = repeating_command(o, x);
+    char *whole = repeating_command(o, x), *again = again_masked(&o->again, whole);
+    free(whole);
     put_fault_options(&d->options, x);
     bytes_u8(&d->options, 0);
     put_headline(&d->text, x, formats[o->format].subject, WRAP_COLUMNS);
@@ -427,13 +428,17 @@ void explore_output_begin(struct explore_output *o)
 
 /* --- the end --- */
 
-/* Appends the lines of --known, and a further one for each defect that they do not accept. */
-static void put_known(struct bytes *b, const struct explore_output *o)
+/* Appends the lines of the file of --write-known, and those that it lacks: the lines of --known, and one for each
+ * defect that neither file accepts. */
+static void put_known(struct bytes *b, struct explore_output *o)
 {
-    bytes_put(b, o->known.text.data, o->known.text.len);
+    known_put_union(b, &o->kept, &o->known);
     for (const struct defect *d = o->defects.list; d && d < o->defects.list + o->defects.n; d++) {
         struct bytes line = {0};
-        for (size_t i = 0; i < d->n_members; i++) known_put_name(&line, &d->members[i].point);
+        for (size_t i = 0; i < d->n_members; i++) {
+            const struct point *p = &d->members[i].point;
+            if (known_match(&o->kept, p, KNOWN_FOUND) == ACCEPTS_NOTHING) known_put_name(&line, p);
+        }
         if (line.len > 0)
             bytes_printf(b, "%s # %s: %s\n", bytes_text(&line), client_causes[d->members[0].cause].key,
                          d->members[0].brief);
@@ -448,7 +453,7 @@ static bool write_reports(struct explore_output *o, const struct explore_ending 
     if (e->summary->has_run) {
         put_known(&known, o);
         ok &= report_is_written(
-            report_write_tests(&o->reports, "explore", NULL, e->summary->took_us, o->tests, o->n_tests));
+            report_write_tests(&o->reports, &o->again, "explore", NULL, e->summary->took_us, o->tests, o->n_tests));
         ok &= report_is_written(report_write(o->new_known, &known));
     }
     if (o->reports.html) explore_report_end(&html, &o->report, e);
@@ -474,10 +479,11 @@ static void output_free(struct explore_output *o)
     }
     free(o->tests);
     known_free(&o->known);
+    known_free(&o->kept);
     defects_free(&o->defects);
     defects_free(&o->announced);
     bytes_free(&o->unannounced);
-    bytes_free(&o->again.options);
+    again_free(&o->again);
     bytes_free(&o->fixture.in);
 }
 

@@ -82,6 +82,7 @@ struct explore_output {
     const char *new_known;                /* a file, or NULL */
     struct again again;
     struct known known;
+    struct known kept; /* the present lines of the file of --write-known, which accept nothing */
     struct steps fixture;
     /* Private. */
     FILE *stream; /* for people: standard output, unless it contains TAP */

@@ -419,7 +419,8 @@ static char *write_junit(const struct recovery_output *out)
                              FIELD(cell, trial_object, again)),
             .took_us = FIELD(cell, trial_object, took_us)};
     }
-    char *why = report_write_tests(&out->o->reports, "torture --recovery", NULL, clock_us() - out->began_us, tests, n);
+    char *why = report_write_tests(&out->o->reports, out->o->again, "torture --recovery", NULL,
+                                   clock_us() - out->began_us, tests, n);
     while (n > 0) free((char *)tests[--n].why);
     free(tests);
     return why;

@@ -1,6 +1,7 @@
 /* Tests of the names of secrets, and of their masks in texts and in arguments. */
 #include <stdlib.h>
 
+#include "base/bytes.h"
 #include "launcher/system/secrets.h"
 #include "tests/lib/unit.h"
 
@@ -11,23 +12,38 @@ static const char *const texts[][2] = {
     {"up --set ssl.keyStore.password=x --set tickTime=200", "up --set ssl.keyStore.password=*** --set tickTime=200"},
     {"--set zookeeper.ssl.keyStore.password=x", "--set zookeeper.ssl.keyStore.password=***"},
     {"--set my.Token=x; echo x", "--set my.Token=***; echo x"},
-    {"--set ' ssl.keyStore.password = a b' c", "--set ssl.keyStore.password=*** c"},
-    {"--set 'ssl.keyStore.password:a=b'", "--set ssl.keyStore.password=***"},
-    {"--set digest.enabled=false --set ssl.keyStore.passwordPath=/p --set my.key=1", NULL},
-    {"--env API_KEY=true -- true", "--env API_KEY=*** -- true"},
-    {"--env=db_pass=a=b --env Auth=1 --env CREDENTIALS=2", "--env=db_pass=*** --env Auth=*** --env CREDENTIALS=***"},
-    {"--env 'PASS=it'\\''s; a b' -- x", "--env PASS=*** -- x"},
-    {"--env PASS=\"a \\\" b\nc\" d", "--env PASS=*** d"},
-    {"--env PASS=a\\ b c", "--env PASS=*** c"},
-    {"--env $'PASS=a\\012b' c", "--env PASS=*** c"},
-    {"a '--env=PASS=a b' $'--env=KEY=\\012 b' c", "a --env=PASS=*** --env=KEY=*** c"},
-    {"'--env' 'PASS=a b' c", "'--env' PASS=*** c"},
-    {"--env \\\n  PASS=x\nstatus", "--env \\\n  PASS=***\nstatus"},
-    {"sh -c 'spawn --env PASS=x'", "sh -c 'spawn --env PASS=***'"},
-    {"--env MODE=password --environment PASS=x no--env PASS=x PASS=x", NULL},
+    {"--set ' ssl.keyStore.password = a b' c", "--set ' ssl.keyStore.password=***' c"},
+    {"--set 'ssl.keyStore.password:a=b'", "--set 'ssl.keyStore.password=***'"},
+    {"--set digest.enabled=false --set ssl.keyStore.passwordPath=/p --set my.key=1 --set password x", NULL},
+    {"--env MODE=true -- true", "--env MODE=*** -- true"},
+    {"--env=db_pass=a=b --env URL=pg://a:b@h/d?x=1&y=(2)3 c", "--env=db_pass=*** --env URL=*** c"},
+    {"--env 'A=it'\\''s; a b' -- x", "--env 'A=***' -- x"},
+    {"--env 'A=it'\"'\"'s a' -- x", "--env 'A=***' -- x"},
+    {"--env A=\"a \\\" b\" d", "--env A=*** d"},
+    {"--env A=a\\ b c --env B=a'b c' d", "--env A=*** c --env B=*** d"},
+    {"--env $'A=a\\012b' c", "--env $'A=***' c"},
+    {"a '--env=A=a b' $'--env=B=\\012 b' c", "a '--env=A=***' $'--env=B=***' c"},
+    {"a --env='A=a b' c", "a --env='A=***' c"},
+    {"'--env' 'A=a b' c", "'--env' 'A=***' c"},
+    {"--env \\\n  A=x\nstatus", "--env \\\n  A=***\nstatus"},
+    {"--env \"$(printf 'A=a\\012\" b')${IFS#??}\" c", "--env \"$(printf 'A=***')\" c"},
+    {"--environment A=x no--env A=x A=x", NULL},
     {"--auth digest:joe:x --auth @file", "--auth digest:*** --auth @file"},
-    {"--env 'PASS=a b ...\nnext", "--env PASS=***\nnext"},
-    {"--env \"$(printf 'PASS=a\\012\" b')${IFS#??}\" c", "--env PASS=*** c"},
+
+    /* Lists of words, as programs print them. */
+    {"Command '['x', '--env', 'A=a b', 'c']' failed", "Command '['x', '--env', 'A=***', 'c']' failed"},
+    {"['--env', 'A=it\\'s \"x\" y'] c", "['--env', 'A=***'] c"},
+    {"['--env', \"A=it's\", '--env=B=a b']", "['--env', \"A=***\", '--env=B=***']"},
+    {"[\"--env\",\"A=a b\",\"c\"]", "[\"--env\",\"A=***\",\"c\"]"},
+    {"[x, --env, A=a, c] [--env B=b] d", "[x, --env, A=***, c] [--env B=***] d"},
+
+    /* The text behind the word stays. */
+    {"sh -c 'spawn --env A=x'", "sh -c 'spawn --env A=***'"},
+    {"Command 'false --env A=x' failed: it's\nfull 'b'", "Command 'false --env A=***' failed: it's\nfull 'b'"},
+    {"\"a --env 'A=b c'\" failed", "\"a --env 'A=***'\" failed"},
+    {"\"a --env 'A=b c'\" failed: \"d\"", "\"a --env 'A=***'\" failed: \"d\""},
+    {"--env 'A=a b ...\nnext 'line'", "--env 'A=***'\nnext 'line'"},
+    {"--env A=it's\nnext 'line'", "--env A=***\nnext 'line'"},
     {"--env --set", NULL},
     {"'--env=", NULL},
     {"--env PASS", NULL},
@@ -41,6 +57,44 @@ TEST_LOOP(texts_are_masked, 0, sizeof texts / sizeof *texts)
     ck_assert_str_eq(twice, masked);
     free(twice);
     free(masked);
+}
+
+TEST(a_word_is_masked_to_its_end)
+{
+    static const char *const rows[][3] = {{"--env", "A=a 'b\nc", "A=***"},
+                                          {NULL, "--env=A=a\nb", "--env=A=***"},
+                                          {"--set", "tickTime=1", "tickTime=1"},
+                                          {"--auth", "digest:joe:a b", "digest:***"},
+                                          {"-c", "x --env 'A=a b'; y", "x --env 'A=***'; y"},
+                                          {"--envy", "A=a", "A=a"},
+                                          {"--env", "--env", "--env"}};
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        char *masked = secrets_masked_word(rows[i][0], rows[i][1]);
+        ck_assert_str_eq(masked, rows[i][2]);
+        free(masked);
+    }
+}
+
+/* Whatever the quotes are, each line stays, and the last line is unchanged. */
+TEST(a_mask_never_leaves_its_line)
+{
+    static const char *const parts[] = {"--env ", "--env=", "A=",           "'", "\"", "\\", " ",
+                                        "x",      "$",      "\"$(printf '", ",", "\n"};
+    unsigned seed = 1;
+    for (int round = 0; round < 20000; round++) {
+        struct bytes text = {0};
+        for (int i = 0; i < 10; i++)
+            bytes_printf(&text, "%s", parts[(size_t)rand_r(&seed) % (sizeof parts / sizeof *parts)]);
+        bytes_printf(&text, "\nthe 'true' \"error\"");
+
+        char *masked = secrets_masked(bytes_text(&text));
+        int lines = 0;
+        for (const char *p = bytes_text(&text); *p; p++) lines += *p == '\n';
+        for (const char *p = masked; *p; p++) lines -= *p == '\n';
+        if (lines != 0 || !strstr(masked, "\nthe 'true' \"error\"")) ck_abort_msg("%s", bytes_text(&text));
+        free(masked);
+        bytes_free(&text);
+    }
 }
 
 TEST(json_is_masked_in_a_copy)
