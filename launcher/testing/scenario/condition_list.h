@@ -6,6 +6,7 @@
  * `check` and `judge` are functions in assertion.c, so a row without code does not compile. `check` finds the present
  * value. `judge` compares the value after one transaction. The other arguments are the members of struct condition_row.
  * The file has no include guard. */
+#ifdef CONDITION
 /* clang-format off */
 CONDITION(LEADER_CHANGES, check_leader_changes, "leader-changes", "= 1", VALUE_NUMBER, .needs_only_events = true,
           .help = "leader changes since `up` or `reset`")
@@ -56,3 +57,4 @@ CONDITION(WRITES_WITHOUT_LOCK, check_unlocked_writes, "writes-without-lock", "/a
 
 #undef CONDITION
 #undef LASTING_CONDITION
+#endif
