@@ -216,7 +216,6 @@ def prepare_apache():
     release is not available, its tests report the cause."""
     if not shutil.which("java"):
         return
-    jvm.install_aot_java()
     if os.path.exists(PACKAGE_JAR):
         package_flags()
     with contextlib.suppress(NotAvailable):
@@ -229,7 +228,7 @@ def prepare_apache():
 def java_command(main, arguments, properties=(), release=None, large=False):
     """Returns the command line that runs a class of Apache ZooKeeper: the server, or the shell org.apache.zookeeper.ZooKeeperMain."""
     apache_jars()
-    return [jvm.server_java()] + jvm_flags(release, large) + ["-Dorg.slf4j.simpleLogger.showDateTime=true", "-Dfile.encoding=UTF-8"] + [
+    return ["java"] + jvm_flags(release, large) + ["-Dorg.slf4j.simpleLogger.showDateTime=true", "-Dfile.encoding=UTF-8"] + [
         "-D" + p for p in properties] + ["-cp", class_path(release), main] + arguments
 
 

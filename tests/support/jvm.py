@@ -1,13 +1,10 @@
-"""Options for JVMs in tests: little memory, only the fast compiler, and an archive of the classes of Apache ZooKeeper, which saves at least
-a third of the start time. The first test that needs the archive creates it. Java 25 loads the whole archive at each start, so the classes of
-TLS and of the admin server are only in a second archive, the large one.
-
-In CI with micromamba, Apache's servers run on Java 25. Its archive, the AOT cache, also saves the time of linking the classes."""
+"""Options for JVMs in tests: little memory, only the fast compiler, and an AOT cache of the classes of Apache ZooKeeper, which saves most
+of the time for loading and linking them. The first test that needs this archive creates it. Java loads the whole archive at each start, so the
+classes of TLS and of the admin server are only in a second archive, the large one."""
 from __future__ import annotations
 
 import contextlib
 import fcntl
-import functools
 import os
 import shutil
 import subprocess
@@ -19,11 +16,10 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import wire
-from releases import cache_folder
 
 # Most JVMs run only for seconds and would spend a third of that on compiling. So they use only the fast compiler, which inlines only tiny
-# methods. Java 11 has no C1MaxInlineSize, and must ignore it.
-FAST_COMPILER = ["-XX:TieredStopAtLevel=1", "-XX:+IgnoreUnrecognizedVMOptions", "-XX:C1MaxInlineSize=10"]
+# methods.
+FAST_COMPILER = ["-XX:TieredStopAtLevel=1", "-XX:C1MaxInlineSize=10"]
 FAST_START = [*FAST_COMPILER, "-XX:+UseSerialGC", "-XX:-UsePerfData"]
 # A server or a shell often exits after a few requests, so it compiles only frequently used code.
 LIGHT = [*FAST_START, "-XX:CompileThresholdScaling=3", "-Xmx128m"]
@@ -34,53 +30,26 @@ KEYTOOL = ["keytool", *FAST_TOOL]
 MAIN = "org.apache.zookeeper.server.quorum.QuorumPeerMain"
 SECONDS = 60
 
-AOT_RELEASE = "25.0.2"
-AOT_HOME = Path(cache_folder(), "openjdk-" + AOT_RELEASE)
-# Without these options, Java 25 warns about libraries that use native code or sun.misc.Unsafe.
-AOT_OPTIONS = ["--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow"]
-# By default, Java 25 compiles the methods of the training run at each start, and moves the archive to a random address. These options turn
+# Without these options, Java warns about libraries that use native code or sun.misc.Unsafe.
+NO_WARNINGS = ["--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow"]
+# By default, Java compiles the methods of the training run at each start, and moves the archive to a random address. These options turn
 # both off, which saves a fifth of the start time.
 AOT_QUICK_START = ["-XX:+UnlockDiagnosticVMOptions", "-XX:-AOTReplayTraining", "-XX:ArchiveRelocationMode=0"]
 
 
-def install_aot_java() -> None:
-    """Installs Java 25 from conda-forge in CI, if micromamba is there. If that fails, the system's Java remains in use."""
-    if not os.environ.get("CI") or not shutil.which("micromamba"):
-        return
-    AOT_HOME.parent.mkdir(parents=True, exist_ok=True)
-    with open(f"{AOT_HOME}.lock", "w") as lock, tempfile.TemporaryDirectory(prefix=".fetching-", dir=AOT_HOME.parent) as folder:
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        if AOT_HOME.is_dir():
-            return
-        try:
-            run("micromamba", "create", "-qy", "--no-deps", "-p", f"{folder}/env", "-c", "conda-forge", f"openjdk={AOT_RELEASE}", seconds=600)
-            run(f"{folder}/env/lib/jvm/bin/java", "-version")
-            os.rename(f"{folder}/env/lib/jvm", AOT_HOME)
-            has_aot_java.cache_clear()
-        except (OSError, subprocess.SubprocessError) as e:
-            print(f"# Apache ZooKeeper runs on the system's Java, because Java {AOT_RELEASE} could not be installed: {e}", flush=True)
-
-
-@functools.lru_cache(maxsize=None)
-def has_aot_java() -> bool:
-    """The answer is cached, because another process may install Java 25 between the calls of server_java() and flags()."""
-    return bool(os.environ.get("CI")) and AOT_HOME.is_dir()
-
-
 def server_java() -> str:
-    """Returns the `java` program that runs Apache's servers."""
-    return str(AOT_HOME / "bin/java") if has_aot_java() else "java"
+    return "java"
 
 
 def launcher_variables(options: list[str]) -> dict[str, str]:
-    """Returns the environment variables with which the launcher starts server_java() with these options."""
-    return {"SERVER_JVMFLAGS": " ".join(options), **({"JAVA_HOME": str(AOT_HOME)} if has_aot_java() else {})}
+    """Returns the environment variables with which the launcher starts Apache's servers with these options."""
+    return {"SERVER_JVMFLAGS": " ".join(options)}
 
 
 def flags(class_path: str, stem: str, port: Callable[[], int], large: bool = False) -> list[str]:
-    """Returns the options for server_java(). `stem` is the path of the archive without its suffix. While another process creates the archive,
+    """Returns the options for a server's JVM. `stem` is the path of the archive without its suffix. While another process creates the archive,
     it is not used. The JVM silently ignores an archive of another Java version or other jars, and then starts slowly."""
-    archive = Path(stem + ("-large" if large else "-small") + (".aot" if has_aot_java() else ".jsa"))
+    archive = Path(stem + ("-large.aot" if large else "-small.aot"))
     if not archive.exists():
         with open(f"{archive}.lock", "w") as lock:
             try:
@@ -91,21 +60,19 @@ def flags(class_path: str, stem: str, port: Callable[[], int], large: bool = Fal
                 make(class_path, archive, port, large)
     if archive.stat().st_size == 0:
         return common_options()
-    if has_aot_java():
-        return [*common_options(archive), *AOT_QUICK_START, f"-XX:AOTCache={archive}", "-Xlog:aot=off"]
-    return [*common_options(archive), f"-XX:SharedArchiveFile={archive}", "-Xlog:cds=off"]
+    return [*common_options(archive), *AOT_QUICK_START, f"-XX:AOTCache={archive}", "-Xlog:aot=off"]
 
 
 def common_options(archive: Path | None = None) -> list[str]:
     """Returns the options that must be the same when the archive is created and when it is used."""
-    options = [*LIGHT, *(AOT_OPTIONS if has_aot_java() else [])]
+    options = [*LIGHT, *NO_WARNINGS]
     if archive and os.path.exists(f"{archive}.jar"):
         options += [f"-Xbootclasspath/a:{archive}.jar", "-Djavax.management.builder.initial=OnlyOwnBeans"]
     return options
 
 
-def run(*command: str | Path, seconds: int = SECONDS) -> None:
-    subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, timeout=seconds, check=True)
+def run(*command: str | Path) -> None:
+    subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, timeout=SECONDS, check=True)
 
 
 def make(class_path: str, archive: Path, port: Callable[[], int], large: bool) -> None:
@@ -116,15 +83,11 @@ def make(class_path: str, archive: Path, port: Callable[[], int], large: bool) -
         with contextlib.suppress(OSError, subprocess.SubprocessError):  # without javac, the servers keep the JVM's beans
             make_jar(folder, Path(f"{archive}.jar"))
         try:
-            java = [server_java(), *common_options(archive), "-cp", class_path]
-            if has_aot_java():
-                train(java, ["-XX:AOTMode=record", f"-XX:AOTConfiguration={record}"], folder, port, large)
-                # This step must load a new class from the jars. Otherwise Java 25.0.2 accepts the archive with any class path (JDK-8377932).
-                (folder / "more").write_text("org/apache/zookeeper/version/VersionInfoMain\n")
-                run(*java, "-XX:AOTMode=create", f"-XX:AOTConfiguration={record}", f"-XX:AOTCache={draft}", f"-XX:ExtraSharedClassListFile={folder}/more")
-            else:
-                train(java, ["-Xshare:off", f"-XX:DumpLoadedClassList={record}"], folder, port, large)
-                run(*java, "-Xshare:dump", f"-XX:SharedClassListFile={record}", f"-XX:SharedArchiveFile={draft}")
+            java = ["java", *common_options(archive), "-cp", class_path]
+            train(java, ["-XX:AOTMode=record", f"-XX:AOTConfiguration={record}"], folder, port, large)
+            # This step must load a new class from the jars. Otherwise Java 25.0.2 accepts the archive with any class path (JDK-8377932).
+            (folder / "more").write_text("org/apache/zookeeper/version/VersionInfoMain\n")
+            run(*java, "-XX:AOTMode=create", f"-XX:AOTConfiguration={record}", f"-XX:AOTCache={draft}", f"-XX:ExtraSharedClassListFile={folder}/more")
 
             # The JVM must refuse the archive with other jars, or a member of another release would run the classes of this one.
             assert is_accepted(draft, archive, class_path) and not is_accepted(draft, archive, f"{folder}:{class_path}")
@@ -136,16 +99,15 @@ def make(class_path: str, archive: Path, port: Callable[[], int], large: bool) -
 
 def is_accepted(draft: Path, archive: Path, class_path: str) -> bool:
     """Returns whether the JVM uses `draft`, the future `archive`, with this class path."""
-    demand = ["-XX:AOTMode=on", f"-XX:AOTCache={draft}"] if has_aot_java() else ["-Xshare:on", f"-XX:SharedArchiveFile={draft}"]
     try:
-        run(server_java(), *common_options(archive), *demand, "-cp", class_path, "-version")
+        run("java", *common_options(archive), "-XX:AOTMode=on", f"-XX:AOTCache={draft}", "-cp", class_path, "-version")
     except subprocess.CalledProcessError:
         return False
     return True
 
 
 def make_jar(folder: Path, path: Path) -> None:
-    run(*JAVAC, "--release", "8", "-d", folder, Path(__file__).with_name("OnlyOwnBeans.java"))
+    run(*JAVAC, "--release", "25", "-d", folder, Path(__file__).with_name("OnlyOwnBeans.java"))
     with zipfile.ZipFile(path, "w") as jar:
         jar.write(folder / "OnlyOwnBeans.class", "OnlyOwnBeans.class")
 
@@ -164,8 +126,8 @@ def train(java: list[str], recording: list[str], folder: Path, port: Callable[[]
             with member(java, 2, folder / name, settings + "admin.enableServer=false\n") as other:
                 wait_for_mode(clients[0], mode, [recorded, other])
                 send_requests(clients[0])
-        if large:
-            urllib.request.urlopen(f"http://127.0.0.1:{admin}/commands/monitor", timeout=SECONDS).close()
+                if large:  # the page needs a quorum
+                    urllib.request.urlopen(f"http://127.0.0.1:{admin}/commands/monitor", timeout=SECONDS).close()
 
 
 def quorum_tls(folder: Path) -> str:
