@@ -2,7 +2,7 @@
 stages: [check, build, install, release]
 
 default:
-  image: debian:bookworm
+  image: debian:bookworm # its gcc lacks C23, so ./bootstrap installs clang-22
   before_script:
     - apt-get update && apt-get install -y --no-install-recommends ca-certificates curl git
     - curl --fail https://mise.run | sh
@@ -32,7 +32,7 @@ nightly:
   rules:
     - if: $CI_PIPELINE_SOURCE == "schedule"
   script:
-    - apt-get install -y --no-install-recommends clang libclang-rt-dev llvm
+    - apt-get install -y --no-install-recommends clang-22 libclang-rt-22-dev llvm-22
     - ./bootstrap tests
     - .ci/nightly --minutes 60 --logs ci-logs
   artifacts:

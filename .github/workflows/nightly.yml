@@ -15,7 +15,7 @@ jobs:
       image: debian:bookworm
       options: --privileged # the tests create namespaces
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl git clang libclang-rt-dev llvm
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl git clang-22 libclang-rt-22-dev llvm-22
       - uses: actions/checkout@v4
       - uses: jdx/mise-action@v3
       - run: ./bootstrap tests
@@ -54,6 +54,9 @@ jobs:
       image: debian:trixie
       options: --privileged # .ci/laptop creates namespaces
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git mmdebstrap
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl git mmdebstrap
       - uses: actions/checkout@v4
+      - uses: jdx/mise-action@v3
+        with:
+          install_args: python
       - run: .ci/laptop ${{ matrix.system }}

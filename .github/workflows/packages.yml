@@ -1,4 +1,5 @@
 # Tests each change, builds the packages, and runs them on Linux and macOS. A tag v* attaches them to a release.
+# The gcc of Debian 12 lacks C23, so ./bootstrap installs clang-22 there.
 name: packages
 on:
   push:
@@ -42,8 +43,11 @@ jobs:
         run: >
           dnf install -y git sudo util-linux gawk diffutils gcc make autoconf automake pkgconf-pkg-config libevent-devel sqlite-devel
           zlib-devel snappy-devel openssl-devel libgsasl-devel krb5-devel jansson-devel libyaml-devel libedit-devel ncurses-devel
-          check-devel tmux patch openssl libarchive-devel python3-kazoo python3-pytest
+          check-devel tmux patch openssl libarchive-devel python3 python3-devel
       - uses: actions/checkout@v4
+      - if: startsWith(matrix.image, 'ubuntu')
+        uses: actions/setup-python@v5
+        with: {python-version: "3.15"}
       - run: |
           useradd --create-home user && chown -R user .
           echo 'user ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/user
@@ -88,12 +92,14 @@ jobs:
     runs-on: macos-latest
     steps:
       - uses: actions/checkout@v4
+      - uses: actions/setup-python@v5
+        with: {python-version: "3.15"}
       # Like a user, the job installs only what ./bootstrap names: first for the build, then for the tests.
       - run: |
           ./bootstrap 2>named || cat named
           eval "$(grep -E '^  brew install ' named)"
           ./bootstrap tests quick 2>named || cat named
-          eval "$(grep -E '^  (brew install|python3 -m) ' named)"
+          eval "$(grep -E '^  brew install ' named)"
           ./bootstrap check
       - if: failure()
         uses: actions/upload-artifact@v4
