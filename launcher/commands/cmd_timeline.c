@@ -10,6 +10,7 @@
 #include "launcher/cli/recorded.h"
 #include "launcher/history/cards/card.h"
 #include "launcher/history/incidents/incident_brief.h"
+#include "launcher/history/incidents/incident_owners.h"
 #include "launcher/history/incidents/incident_show.h"
 #include "launcher/history/losses/loss_text.h"
 #include "launcher/history/sessions/session_fields.h"
@@ -193,11 +194,13 @@ static int show(const struct wish *w, const struct globals *g, const struct even
     }
     if (first == end && !g->json) bytes_printf(&b, "there have been no incidents since that time\n");
     bool has_cards = getenv(CARDS_VARIABLE) != NULL;
+    struct client_owners owners = client_owners_of(log, &sessions.history);
     for (size_t i = first; i < end; i++) {
         if (g->json) {
             json_t *one = incident_json(&in->all[i], log, cluster->call);
             if (has_cards) card_add_json(one, &in->all[i], &in->all[first], &in->all[end - 1], log);
             if (has_cards) session_fields_add(one, &in->all[i], log, &sessions);
+            if (has_cards) client_owners_add(one, &in->all[i], log, &owners);
             talk_json(one);
             json_decref(one);
         } else {
@@ -205,6 +208,7 @@ static int show(const struct wish *w, const struct globals *g, const struct even
             incident_text(&b, &in->all[i], log, cluster->call, width_of_output());
         }
     }
+    client_owners_free(&owners);
     talk_print(&b);
     return EXIT_DONE;
 }
@@ -225,7 +229,7 @@ static void follow_sessions(struct events_log *log, struct request_counts *count
 {
     bool has_service = false;
     for (size_t i = 0; i < log->n_events; i++) has_service |= log->events[i].kind == TRACE_SERVICE;
-    if (has_service) {
+    if (has_service || log->n_samples > 0) {
         json_t *listing = services_list(ensemble, NULL);
         request_counts_read_clients(counts, ensemble->cluster.dir);
         session_history_count(&sessions.history, counts, FIELD(listing, result_line, services));
@@ -297,8 +301,8 @@ static int run_timeline(const struct command *self, struct globals *g, int argc,
 
     struct request_counts counts = {0};
     bool is_for_page = given.html || (g->json && !given.samples_us && getenv(CARDS_VARIABLE));
+    if (is_for_page || given.samples_us) exit = read_samples(&log, &ensemble.cluster);
     if (is_for_page || !g->json) follow_sessions(&log, &counts, &ensemble, is_for_page);
-    if (given.html || given.samples_us) exit = read_samples(&log, &ensemble.cluster);
     if (!exit && given.samples_us)
         print_samples(&log, given.samples_us);
     else if (given.brief)

@@ -4,11 +4,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text/typed.h"
+#include "launcher/logs/log_time.h"
 #include "launcher/page/pages.h"
 #include "launcher/protocol/event_line.h"
 #include "launcher/protocol/fields.h"
 #include "launcher/system/secrets.h"
 #include "launcher/testing/output/source_line.h"
+#include "os/clock.h"
 
 /* Appends JSON so that no text in it can end its element: '<' occurs only in strings, and is escaped there. */
 static void put_data(struct bytes *b, json_t *data)
@@ -98,10 +101,17 @@ json_t *report_verdict_json(const struct report_verdict *v)
     return all;
 }
 
+int64_t report_zone_seconds(int64_t at_us)
+{
+    int64_t seconds = at_us / US_PER_S;
+    return seconds - log_time_local(seconds);
+}
+
 /* The data that the scripts of a report read. */
 struct page_data {
     const char *name;
     json_t *verdict, *incidents, *samples, *test, *explored, *recovery;
+    int64_t zone; /* the seconds by which the local times in the texts of a test are ahead of UTC */
 };
 
 void report_page_put(struct bytes *b, const struct report *r)
@@ -111,6 +121,7 @@ void report_page_put(struct bytes *b, const struct report *r)
                           (test, NULL_UNLESS(r->test, json_incref(r->test))),
                           (explored, NULL_UNLESS(r->explored, json_incref(r->explored))));
     if (r->recovery) FIELD_SET(data, page_data, recovery, json_incref(r->recovery));
+    if (r->test) FIELD_SET(data, page_data, zone, report_zone_seconds(clock_read_us(CLOCK_REALTIME)));
     bytes_put(b, report_parts[0].data, report_parts[0].len);
     put_data(b, data);
     bytes_put(b, report_parts[1].data, report_parts[1].len);

@@ -38,6 +38,9 @@ struct report {
         *recovery; /* `torture --recovery`: {"steps": {name: state}, "kinds", "cells": [as --json, and "incidents"]} */
 };
 
+/* Returns how many seconds the local time zone is ahead of UTC at a Unix time. */
+int64_t report_zone_seconds(int64_t at_us);
+
 /* Appends the page. */
 void report_page_put(struct bytes *b, const struct report *r);
 

@@ -37,6 +37,7 @@ struct moment {
     struct server_now server;  /* of the event's server; unused if the event is about the whole ensemble */
     struct last_writes writes; /* in the log of this server */
     struct ensemble_now ensemble;
+    bool is_outdated; /* the event is about a connection that its client had left before; incidents_find() sets it */
 };
 
 /* Whether an event begins or ends an interval in which writes are unavailable. In an attached ensemble without probes,

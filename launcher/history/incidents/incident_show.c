@@ -565,7 +565,7 @@ json_t *incident_json(const struct incident *i, const struct events_log *log, co
     FIELD_SET(all, incident_object, marks, marks);
     FIELD_SET(all, incident_object, clients, clients);
     FIELD_SET(all, incident_object, says, says.list);
-    FIELD_SET(all, incident_object, verdict, incident_verdict_json(i, log));
+    FIELD_SET(all, incident_object, verdict, incident_verdict_json(i, log, NULL));
     const struct incident_writes writes = incident_writes(i, log);
     FIELD_SET(all, incident_object, writes, incident_writes_json(&writes));
     FIELD_SET(all, incident_object, more_writes, writes.more);

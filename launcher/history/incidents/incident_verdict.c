@@ -86,6 +86,7 @@ struct incident_verdict incident_verdict(const struct incident *i, const struct 
     const struct event_line *shown = NULL;
     struct bytes text = {0};
     for (size_t at = i->first; at < i->end; at++) {
+        if (i->moments[at].is_outdated) continue;
         struct incident_verdict v = verdict_of_event(i, &log->events[at]);
         if (v.effect <= best.effect || !is_selected(only, v.session, v.at_us)) continue;
         best = v;
@@ -109,9 +110,9 @@ struct incident_verdict_object {
     const char *text, *cause, *remedy;
 };
 
-json_t *incident_verdict_json(const struct incident *i, const struct events_log *log)
+json_t *incident_verdict_json(const struct incident *i, const struct events_log *log, const struct client_filter *only)
 {
-    struct incident_verdict v = incident_verdict(i, log, NULL);
+    struct incident_verdict v = incident_verdict(i, log, only);
     if (!v.text) return json_null();
     json_t *all = OBJECT(incident_verdict_object, (text, v.text), (cause, client_causes[v.cause].key),
                          (remedy, client_causes[v.cause].remedy));

@@ -38,6 +38,6 @@ struct client_filter {
 struct incident_verdict incident_verdict(const struct incident *i, const struct events_log *log,
                                          const struct client_filter *only);
 /* Returns {"text", "cause", "remedy"}, or null if no client was affected; a new reference. */
-json_t *incident_verdict_json(const struct incident *i, const struct events_log *log);
+json_t *incident_verdict_json(const struct incident *i, const struct events_log *log, const struct client_filter *only);
 
 #endif

@@ -11,6 +11,7 @@
 #include "launcher/cluster/faults/common/at_step.h"
 #include "launcher/history/events/sentence.h"
 #include "launcher/history/incidents/incident_step.h"
+#include "launcher/history/sessions/session_history.h"
 #include "launcher/protocol/fields.h"
 #include "launcher/protocol/services.h"
 
@@ -337,6 +338,25 @@ static int64_t leader_before(const struct incident_search *w, size_t at)
     return at > 0 && event->run == event[-1].run ? w->in->moments[at - 1].ensemble.leader : NO_SERVER;
 }
 
+/* Returns the index of the first event of the incident that this event causes. In logs, a follower can lose the leader
+ * shortly before the time that is inferred for its exit, because the clocks differ and timestamps can be seconds. */
+static size_t first_event_of(const struct incident_search *w, size_t cause)
+{
+    constexpr int64_t precedes_us = 2000000;
+    const struct event_line *events = w->log->events, *event = &events[cause];
+    if (event->kind == TRACE_EXITED && w->first_loss != SIZE_MAX) return w->first_loss;
+
+    bool is_from_logs = w->now && !w->now->run->supervisor;
+    if (!is_from_logs || event->kind != TRACE_KILLED || event->sid != leader_before(w, cause)) return cause;
+
+    size_t first = cause;
+    for (size_t at = cause; at > w->now->cause && event->at_us - events[at].at_us <= precedes_us; at--) {
+        if (events[at].kind == TRACE_WRITE) break;
+        if (events[at].kind == TRACE_LOST_LEADER) first = at;
+    }
+    return first;
+}
+
 static void begin(struct incident_search *w, size_t first, size_t cause)
 {
     struct incidents *in = w->in;
@@ -447,8 +467,7 @@ static void take(struct incident_search *w, size_t at)
         w->now->cause = at;
         w->now->kind = "unreachable";
     } else if (!w->now || (is_cause(w, event) && !joins(w, event))) {
-        bool late = w->first_loss != SIZE_MAX && event->kind == TRACE_EXITED;
-        begin(w, late ? w->first_loss : at, at);
+        begin(w, first_event_of(w, at), at);
     } else if (strcmp(w->now->kind, "lost") == 0 && event->kind == TRACE_EXITED &&
                event->sid == w->now->leader_before) {
         /* The other servers detected the loss before the supervisor did. */
@@ -497,6 +516,7 @@ static void take_last_write(struct incident *i, const struct event_line *f)
 
 static void count(struct incident *i, const struct event_line *f, bool is_cause)
 {
+    bool is_after_election = i->marks[MARK_SYNCHRONISED] && f->at_us > i->marks[MARK_SYNCHRONISED];
     int64_t within = FIELD(f, any_event, within_us);
     if (within > i->within_us) i->within_us = within;
     i->asked |= within > 0;
@@ -506,7 +526,7 @@ static void count(struct incident *i, const struct event_line *f, bool is_cause)
     case TRACE_LOST_LEADER:
     case TRACE_LOST_QUORUM:
     case TRACE_NOT_SERVING:
-        if (i->stopped && !is_cause && f->at_us >= i->at_us && !i->marks[MARK_DETECTED])
+        if (i->stopped && !is_cause && f->at_us >= i->at_us && !is_after_election && !i->marks[MARK_DETECTED])
             i->marks[MARK_DETECTED] = f->at_us;
         break;
     case TRACE_ELECTED: i->rounds += FIELD(f, TRACE_ELECTED, leader) == f->sid; break;
@@ -553,6 +573,7 @@ static void take_outages(const struct events_log *log, struct incident *i)
         const struct events_outage *o = &log->outages[k];
         if (&log->runs[o->run] != i->run || o->since_us >= end_us) break;
         if (i->n_outages++ == 0) i->first_outage = k;
+        if (i->n_outages == 1 && !i->run->supervisor) i->phases_us = o->since_us;
         if (o->until_us == 0)
             i->open_us = o->since_us;
         else
@@ -567,7 +588,8 @@ static void finish(struct incident_search *w, struct incident *i)
 {
     take_outages(w->log, i);
     if (i->stopped) finish_marks(w, i);
-    for (size_t at = i->first; at < i->end; at++) count(i, &w->log->events[at], at == i->cause);
+    for (size_t at = i->first; at < i->end; at++)
+        if (!i->moments[at].is_outdated) count(i, &w->log->events[at], at == i->cause);
     int64_t written = i->probe_us;
     bool sooner = i->client_first_us && (!written || i->client_first_us < written);
     if (sooner) written = i->client_first_us;
@@ -593,6 +615,28 @@ static struct moment *find_moments(const struct events_log *log)
     }
     model_free(model);
     return all;
+}
+
+/* Marks the events of connections that their clients had left before the incident. A server that continues after a
+ * pause answers old attempts to connect, and then detects that these connections are closed. */
+static void mark_outdated(struct incidents *in, const struct events_log *log)
+{
+    struct session_history history = {.is_endless = true};
+    for (size_t at = 0, k = 0; at < log->n_events; at++) {
+        while (k + 1 < in->n && in->all[k + 1].first <= at) k++;
+        const struct event_line *event = &log->events[at];
+        if (!events_run_of(log, event)->supervisor) continue;
+
+        history.n_events = at;
+        const struct session_trail *trail = session_history_take(&history, event);
+        if (!trail || trail->last.connected_event == NO_EVENT) continue;
+
+        const struct session_connection *last = &trail->last;
+        if (event->kind == TRACE_SESSION_RESUMED) in->moments[at].is_outdated = last->connected_event != at;
+        if (event->kind == TRACE_SESSION_LEFT)
+            in->moments[at].is_outdated = last->server != event->sid && last->connected_event < in->all[k].first;
+    }
+    session_history_free(&history);
 }
 
 /* Sets the first write of a client for each outage after which it was acknowledged only in a later incident. */
@@ -629,6 +673,7 @@ void incidents_find(struct incidents *in, const struct events_log *log)
     *in = (struct incidents){.moments = find_moments(log)};
     struct incident_search w = {.in = in, .log = log, .first_loss = SIZE_MAX};
     for (size_t at = 0; at < log->n_events; at++) take(&w, at);
+    mark_outdated(in, log);
     for (size_t i = 0; i < in->n; i++) {
         in->all[i].end = i + 1 < in->n ? in->all[i + 1].first : log->n_events;
         finish(&w, &in->all[i]);
@@ -702,7 +747,7 @@ void incidents_free(struct incidents *in)
 int64_t incident_phase(const struct incident *i, enum incident_mark mark)
 {
     if (i->marks[mark] == 0) return -1;
-    int64_t before = i->at_us;
+    int64_t before = i->phases_us ? i->phases_us : i->at_us;
     for (enum incident_mark m = 0; m < mark; m++) {
         if (i->marks[m] > before) before = i->marks[m];
     }

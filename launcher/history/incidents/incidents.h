@@ -55,6 +55,7 @@ struct incident {
      * attached ensemble "attach", "unreachable", "reachable" or "lost" */
     const char *kind;
     int64_t marks[INCIDENT_MARKS];       /* 0 if the phase was not reached */
+    int64_t phases_us;                   /* from logs: the begin of its outage, and so of its phases; else 0 */
     bool stopped;                        /* writes were unavailable for some time */
     size_t first_outage, n_outages;      /* outages in the log that began during the incident */
     int64_t unavailable_us;              /* total length of those that have ended */
@@ -89,12 +90,13 @@ struct incidents {
 void incidents_find(struct incidents *in, const struct events_log *log);
 /* Updates the incidents of a growing log with one run. `in` is zero before the first call. The cost depends only on the
  * new events and the last incident. The first `settled` events must not change after this call. Behind them, the caller
- * may insert events that arrive late. client_first_us does not include the writes of later incidents. */
+ * may insert events that arrive late. client_first_us does not include the writes of later incidents, and no event is
+ * marked as outdated. */
 void incidents_update(struct incidents *in, const struct events_log *log, size_t settled);
 void incidents_free(struct incidents *in);
 
-/* Returns the time between this mark and the previous one that was reached, or at_us; -1 if the mark was not
- * reached. */
+/* Returns the time between this mark and the previous one that was reached, or the begin of the phases; -1 if the mark
+ * was not reached. */
 int64_t incident_phase(const struct incident *i, enum incident_mark mark);
 /* Returns "detect", "vote", "elect", "discover", "synchronise" or "first write". */
 const char *incident_phase_name(enum incident_mark mark);

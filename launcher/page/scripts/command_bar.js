@@ -1,9 +1,10 @@
 // The bar at the bottom of the page: the command of the button in focus, which can be edited and copied, and the result of the
 // last command.
+import { checkSelections, splitLine } from "./pasted.js";
 import { at, copyText, html, prose } from "./show.js";
 
 /** @typedef {{lines: () => string[], run?: (words: string) => void}} Commands The command lines of a button, without the prefix. run() executes an
- * edited line; without it, the lines cannot be edited. */
+ * edited line with the same command. */
 
 const REST_MS = 250; // the pointer can cross other buttons on its way to the bar, so it must rest on a button for this time
 
@@ -14,7 +15,6 @@ let resting = null; // the timer of the button under the pointer
 function showCommands(commands) {
   shown = commands;
   at("command").value = commands.lines().join("; ");
-  at("command").readOnly = !commands.run;
   at("copy-command").disabled = false;
 }
 
@@ -46,13 +46,22 @@ export function beginCommandBar(call, runOther) {
   const input = at("command");
   const fitBar = () => document.body.style.setProperty("--result", `${at("outcome").offsetHeight + 1}px`); // with the border of the bar
   new ResizeObserver(fitBar).observe(at("outcome"));
-  const lines = () => (shown.run ? [input.value.trim()] : shown.lines());
+  const isOfButton = () => shown !== null && !shown.run && input.value.trim() === shown.lines().join("; ");
+  const lines = () => (isOfButton() ? shown.lines() : [splitLine(input.value).words]);
   at("copy-command").addEventListener("click", (event) => copyText(event.currentTarget, lines().map((line) => `${call} ${line}`).join("; ")));
-  at("line").addEventListener("submit", (event) => {
+  at("line").addEventListener("submit", async (event) => {
     event.preventDefault();
     const line = input.value.trim();
-    if (!line || !shown?.run) return;
-    const isSameCommand = line.split(" ")[0] === shown.lines()[0].split(" ")[0];
-    (isSameCommand ? shown.run : runOther)(line);
+    const { words, selections } = splitLine(line);
+    if (!words || isOfButton()) return;
+    try {
+      await checkSelections(selections, call);
+    } catch (error) {
+      return showOutcome(`${line}: ${error.message}`, "bad");
+    }
+
+    input.value = words;
+    const isSameCommand = shown?.run && words.split(" ")[0] === shown.lines()[0].split(" ")[0];
+    (isSameCommand ? shown.run : runOther)(words);
   });
 }

@@ -8,9 +8,10 @@ import { nameServers } from "./show.js";
  *   at?: string, says?: string, service?: string, change?: string, output?: string, count: number, exact: boolean}} Event
  *   Only "writes-lost" has `count` and `exact`.
  */
+/** @typedef {{text: string, cause?: string, remedy?: string}} Verdict */
 /**
  * @typedef {{incident: number, t: number, at: string, kind: string, what: string, over: boolean, writes_stopped: boolean, facts: Event[],
- *   verdict: ?{text: string, cause?: string, remedy?: string}, writes: {fate: string, session: string}[],
+ *   verdict: ?Verdict, user_verdict?: ?Verdict, has_services?: boolean, writes: {fate: string, session: string}[],
  *   outages: {text: string, since_us: number, lasted_us: ?number}[], sessions?: import("./service_lines.js").Session[],
  *   remedies?: Record<string, string>}} Incident
  *   An object of `timeline --json`, with the fields for the page.

@@ -37,8 +37,8 @@ export function lengthOf(incident, lasts) {
 
 /** Draws an incident of the list. replay(incident) is called by its button. lasts: writes have been unavailable since
  * this incident. opened: the numbers of the incidents whose details are shown, updated by clicks. follow(arguments) runs
- * `follow` on a live page. */
-export function drawIncident(incident, replay, { lasts = false, opened, follow }) {
+ * `follow` on a live page. link: the fragment of its address. */
+export function drawIncident(incident, replay, { lasts = false, opened, follow, link = `#i${incident.incident}` }) {
   const { incident: number } = incident;
   const length = lengthOf(incident, lasts);
   const losses = lossesIn(incident);
@@ -46,7 +46,7 @@ export function drawIncident(incident, replay, { lasts = false, opened, follow }
   const ofServices = [...lossesByService(connectionLosses(incident))].map(([name, own]) => html("li", {}, `service ${name} ${serviceLine(name, own).text}`));
   const button = html("button", { type: "button", class: "replay", "aria-label": `Replay incident ${number}`, "data-incident": number, onclick: () => replay(incident) }, "Replay");
   return html("li", { id: `i${number}`, class: incident.writes_stopped || lasts ? "stopped" : "" },
-    html("div", { class: "line" }, html("a", { href: `#i${number}`, "aria-label": `Incident ${number}` }, String(number)), html("time", { datetime: incident.at, title: incident.at }, timeOf(incident)), html("strong", {}, ...prose(incident.what)),
+    html("div", { class: "line" }, html("a", { href: link, "aria-label": `Incident ${number}` }, String(number)), html("time", { datetime: incident.at, title: incident.at }, timeOf(incident)), html("strong", {}, ...prose(incident.what)),
       drawLossBadge(losses), html("span", { class: lasts ? "length badge bad" : "length badge" }, length), button),
     incident.writes_stopped ? drawPhases(incident) : null,
     html("ul", { class: "told" }, ...sentences.map((text) => html("li", { class: losses.some((loss) => loss.text === text) ? "loss" : null }, ...prose(text))), ...ofServices),
@@ -69,7 +69,7 @@ function drawWrites({ incident, writes, more_writes: more }, follow) {
 /** Formats the time of an incident, with its date if that is not today. */
 function timeOf(incident) {
   const at = new Date(incident.at);
-  return at.toDateString() === new Date().toDateString() ? timeOfDay(at) : dateAndTime(at);
+  return dateAndTime(at).slice(0, 10) === dateAndTime(new Date()).slice(0, 10) ? timeOfDay(at) : dateAndTime(at);
 }
 
 /** Draws the lanes and the events, but only when they are shown, because there can be thousands. */

@@ -73,13 +73,17 @@ function describeEffect(incident, present, isLast, hasLines) {
  * was interrupted.
  * @param {Incident} incident */
 function remedyOf(incident) {
-  const { verdict, facts, writes, at: began } = incident;
+  const { user_verdict: verdict, facts, writes, at: began } = incident;
   if (verdict?.cause === "lost-connection" && !facts.some(({ fact }) => fact === "hit")) return "";
 
   const affected = [...facts.filter(({ fact }) => !["session-opened", "session-closed"].includes(fact)), ...writes];
   const isOnlyTraffic = trafficRanAt(Date.parse(began)) && !affected.some(({ session }) => isOfService(session));
   return isOnlyTraffic && !hasLoss(incident) ? "" : (verdict?.remedy ?? "");
 }
+
+/** Returns an incident with the verdict about the user's clients if that has a remedy, because the remedy must follow its own effect.
+ * @param {Incident} [incident] */
+const withUserVerdict = (incident) => (incident && remedyOf(incident) ? { ...incident, verdict: incident.user_verdict ?? null } : incident);
 
 /** Returns the time from the previous command to the exit of a service; "" if the episode is no such exit, or follows no command.
  * @param {Episode} episode */
@@ -98,7 +102,7 @@ function describe(episode, present, isLast, { lines, otherCount }) {
   const outage = incidents.filter(hasOutage).at(-1);
   // The verdict of an exit would describe another client, which the previous fault has disconnected.
   const delay = describeExitDelay(episode);
-  const judged = incidents.find(hasLoss) ?? (delay ? outage : (incidents.find(({ verdict }) => verdict) ?? outage ?? incidents.at(0)));
+  const judged = withUserVerdict(incidents.find(hasLoss) ?? (delay ? outage : (incidents.find(({ verdict }) => verdict) ?? outage ?? incidents.at(0))));
   const { service = "", output = "" } = incidents.flatMap(({ facts }) => facts).filter(isServiceCrash).at(-1) ?? {};
 
   // The verdict of the incident names the session of a single client. Its remedy would blame each service, whatever that has done.
@@ -121,22 +125,29 @@ function describe(episode, present, isLast, { lines, otherCount }) {
 }
 
 const LINES_IN_FULL = 3; // more lines are smaller and shorter, so that each needs one row
-const clientList = html("ul", { class: "clients" });
+// The remedy follows the services that need it. The other lines come last, so only they scroll out of a full card.
+const [failedList, otherList] = [html("ul", { class: "clients" }), html("ul", { class: "clients" })];
 
-/** Updates the lines about the clients in their place, because their durations change while the user reads or clicks the card.
- * @param {Clients} clients */
-function showClientLines({ lines, others }) {
-  const isMany = lines.length > LINES_IN_FULL;
-  clientList.classList.toggle("many", isMany);
-  const items = lines.map(({ name, text, cause }) =>
-    html("li", { class: cause ? "bad" : null, "data-service": name }, html("b", {}, name), ` ${isMany ? text.replace(" ephemeral znode", " znode") : text}`));
-  if (others) items.push(html("li", {}, ...prose(others)));
+/** Updates the items of a list in their place, because their durations change while the user reads or clicks the card.
+ * @param {HTMLElement} list
+ * @param {HTMLElement[]} items */
+function updateItems(list, items) {
   for (const [i, item] of items.entries()) {
-    const old = clientList.children[i];
-    if (!old) clientList.append(item);
+    const old = list.children[i];
+    if (!old) list.append(item);
     else if (!old.isEqualNode(item)) old.replaceWith(item);
   }
-  while (clientList.children.length > items.length) clientList.lastChild.remove();
+  while (list.children.length > items.length) list.lastChild?.remove();
+}
+
+/** @param {Clients} clients */
+function showClientLines({ lines, others }) {
+  const isMany = lines.length > LINES_IN_FULL;
+  for (const list of [failedList, otherList]) list.classList.toggle("many", isMany);
+  const drawLine = (/** @type {import("./service_lines.js").Line} */ { name, text, cause }) =>
+    html("li", { class: cause ? "bad" : null, "data-service": name }, html("b", {}, name), ` ${isMany ? text.replace(" ephemeral znode", " znode") : text}`);
+  updateItems(failedList, lines.filter(({ cause }) => cause).map(drawLine));
+  updateItems(otherList, [...lines.filter(({ cause }) => !cause).map(drawLine), ...(others ? [html("li", {}, ...prose(others))] : [])]);
 }
 
 let drawn = "";
@@ -163,8 +174,9 @@ export function showLatest(episode, present, isLast, now, drawReplayButton) {
     html("div", { class: "title" }, heading, length ? drawReplayButton() : null),
     html("p", { class: "headline" }, ...prose(headline), " ", ...marks),
     html("p", { class: "effect" }, ...effect.flatMap((text) => prose(`${text}. `, /^(the|session|service|disconnected) /.test(text)))),
-    hasLines ? clientList : "",
+    hasLines ? failedList : "",
     remedy ? drawChange(remedy) : "",
+    hasLines ? otherList : "",
     crash.output ? drawServiceOutput(crash.service, crash.output) : "");
   card.querySelector("pre")?.scrollTo(0, 1e6); // an error is at the end of the output
 }

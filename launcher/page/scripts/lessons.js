@@ -52,10 +52,12 @@ function endReplays() {
   replays.way.stage.stop();
 }
 
-/** Returns the function that replays a result: the way of its write, or else the first outage after the incident `before`. */
+/** Returns the function that replays a result: the way of its write, or else the first outage that had not ended with the incident
+ * `before`. */
 async function replayOf({ way }, before) {
   if (way) return () => replays.way.open(way, { plays: true });
-  const incident = (await readIncidents().catch(() => [])).findLast((one) => one.incident > before && one.writes_stopped);
+  const first = before.over ? before.incident + 1 : before.incident;
+  const incident = (await readIncidents().catch(() => [])).findLast((one) => one.incident >= first && one.writes_stopped);
   return incident && (() => replays.incident(incident));
 }
 
@@ -85,7 +87,7 @@ async function act(predicted) {
   try {
     const [last] = await readIncidents();
     told = await request({ lesson: shown + 1, part: "act" });
-    replay = await replayOf(told, last.incident);
+    replay = await replayOf(told, last);
   } catch (error) {
     return draw(lesson.title, html("p", { role: "alert" }, error.message), button("Try again", () => begin(shown)));
   }

@@ -43,6 +43,8 @@ let dueAt = Infinity; // when it fires
 let feed = []; // the last events with a sentence
 let recent = []; // the last incidents, newest first
 
+const isLesson = () => document.body.classList.contains("lessons");
+
 // --- events ---
 
 function hear(line) {
@@ -56,7 +58,7 @@ function hear(line) {
   if (pausedServices(model.cluster).join() !== paused) lookAgain(0);
   if (["session-expired", "session-closed"].includes(line.fact)) tree.dropSession(line.session);
   if (stage.isAutomatic && isNews(line)) stage.stop();
-  stage.showCommand(line);
+  stage.showCommand(line, isLesson() ? call : "pseudo-cluster"); // without -C, the command would select the user's own cluster
   redraw();
   if (line.says && line.fact !== "cluster") tell(line);
   if (stage.replay || document.hidden || performance.now() < heldUntil) return;
@@ -109,6 +111,7 @@ function listen(text) {
   const returns = !connected && text !== null && model.cluster;
   connected = text !== null;
   if (!connected) return lose();
+  if (!model.cluster) fetch("loaded").catch(() => {}); // the ensemble of the lessons is kept while its page is loading
   if (returns) lookAgain(0); // replaces the text about the lost connection
   const line = JSON.parse(text);
   if (line.fact === "answer") takeAnswer(line);
@@ -136,6 +139,8 @@ function lose() {
   tree.showStale();
   heldUntil = 0; // no election will follow
   showPresent();
+  if (isLesson()) return at("causes").replaceChildren(html("p", {}, "The ensemble of the lessons has been deleted. Open new lessons:", command("pseudo-cluster learn --page")));
+
   const restart = ["Start it, and this page reconnects:", command(`${call} up`)];
   const hint = html("p", {}, ...prose("After `down --clean`, run `ui` to get a new page."));
   const attached = model.cluster?.attached;
@@ -317,7 +322,7 @@ function showHead() {
   const { cluster } = model;
   if (!cluster) return setText(at("writes"), "Connecting …", "");
   // The ensemble of the lessons has the name of a temporary folder.
-  const name = document.body.classList.contains("lessons") ? "Lessons" : cluster.name.split("/").at(-1);
+  const name = isLesson() ? "Lessons" : cluster.name.split("/").at(-1);
   setText(at("name"), name);
   const title = model.stopped || !connected ? `No writes – ${name}` : `${name} – pseudo-cluster`;
   if (document.title !== title) document.title = title;

@@ -3,11 +3,11 @@
 import { duration } from "./show.js";
 
 /**
- * @typedef {{session: string, service: ?string, lost_us: ?number, back_us: ?number, end: ?string, ended_us: ?number,
+ * @typedef {{session: string, service: ?string, pid: ?number, lost_us: ?number, back_us: ?number, end: ?string, ended_us: ?number,
  *   connections: {lost_us: ?number}[], successor: ?{session: string, opened_us: number}}} Session
  *   An element of the field `sessions` of an incident. Its times are by the clock of events.
  */
-/** @typedef {{t: number, facts: {t: number}[], sessions?: Session[]}} WithSessions An incident. */
+/** @typedef {{t: number, facts: {t: number}[], sessions?: Session[], has_services?: boolean}} WithSessions An incident. */
 /**
  * @typedef {{session: string, service: ?string, since: number, until: ?number, isKept: boolean, hasExpired: boolean, successor?: string}} Loss
  *   The loss of a connection. until: the time of the reconnect or of the new session. isKept: the client has reconnected to its session.
@@ -25,12 +25,14 @@ import { duration } from "./show.js";
 
 const PATHS_NAMED = 2; // more missing znodes are counted
 
-/** Returns the losses of an incident. A session that expires without an earlier loss is one, such as that of a paused service.
+/** Returns the losses of an incident. A session that expires without an earlier loss is one, such as that of a paused service. `up`
+ * and `reset` delete the records of processes, so an earlier session is omitted if it can have belonged to a service.
  * @param {WithSessions} incident
  * @returns {Loss[]} */
-export function connectionLosses({ t, facts, sessions = [] }) {
+export function connectionLosses({ t, facts, sessions = [], has_services: hasServices }) {
   const isInside = (/** @type {?number | undefined} */ us) => typeof us === "number" && us >= t && us <= (facts.at(-1)?.t ?? t);
-  return sessions.flatMap(({ session, service, lost_us: lost, back_us: back, end, ended_us: ended, connections, successor }) => {
+  const known = sessions.filter(({ service, pid }) => service || pid || !hasServices);
+  return known.flatMap(({ session, service, lost_us: lost, back_us: back, end, ended_us: ended, connections, successor }) => {
     const hasExpired = end === "expired" || end === "expire";
     const expires = hasExpired && isInside(ended);
     const since = lost ?? (expires ? ended : null);

@@ -70,11 +70,22 @@ export async function readEphemerals({ cluster, leader, stopped }) {
   compareAll();
 }
 
-/** Returns true if an incident can let a service reconnect: it repairs the ensemble, or it starts or resumes that service.
+/** Returns true if the last process of a service had exited before this time.
+ * @param {?string} name
+ * @param {number} time */
+function hadExited(name, time) {
+  const isOfProcess = (/** @type {import("./episodes.js").Event} */ { service, change = "", t }) =>
+    service === name && t < time && ["started", "exited", "lost"].includes(change);
+  return (incidents.flatMap(({ facts }) => facts).filter(isOfProcess).at(-1)?.change ?? "started") !== "started";
+}
+
+/** Returns true if an incident can let a service reconnect: it repairs the ensemble while the service has a process, or it starts or
+ * resumes that service.
  * @param {Incident} incident
  * @param {?string} name */
 function releases({ kind, t, facts }, name) {
-  return REPAIRS.includes(kind) || (kind === "service" && facts.some((event) => event.t === t && event.service === name));
+  if (kind === "service") return facts.some((event) => event.t === t && event.service === name);
+  return REPAIRS.includes(kind) && !hadExited(name, t);
 }
 
 /** Returns the losses that an episode shows: its own, and the earlier ones that it could end.

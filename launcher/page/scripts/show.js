@@ -27,11 +27,20 @@ export const html = (tag, properties, ...children) => make(document.createElemen
 /** Creates an SVG element in the same way. */
 export const svg = (tag, properties, ...children) => make(document.createElementNS(SVG, tag), properties, children);
 
-/** Formats a local time as the commands do: "14:05:09". */
-export const timeOfDay = (date) => date.toTimeString().slice(0, 8);
+let zoneSeconds = null; // ahead of UTC; null for the time zone of the browser
 
-/** The same with the date: "2026-07-14 14:05:09". */
-export const dateAndTime = (date) => date.toLocaleString("sv");
+/** Sets the time zone for all times of a report, because its sentences contain the local times of the machine that has written it.
+ * @param {?number} seconds */
+export function setZone(seconds) {
+  zoneSeconds = seconds;
+}
+
+/** Formats a local time with its date as the commands do: "2026-07-14 14:05:09". */
+export const dateAndTime = (date) =>
+  (zoneSeconds === null ? date.toLocaleString("sv") : new Date(date.getTime() + zoneSeconds * 1000).toLocaleString("sv", { timeZone: "UTC" }));
+
+/** The same without the date: "14:05:09". */
+export const timeOfDay = (date) => (zoneSeconds === null ? date.toTimeString().slice(0, 8) : dateAndTime(date).slice(-8));
 
 /** Formats a duration in microseconds as the commands do: "0.6 ms", "67 ms", "1.2 s". */
 export function duration(us) {

@@ -90,9 +90,9 @@ export class Stage {
     this.present();
   }
 
-  /** Shows the command that caused an event, for an audience. */
-  showCommand({ command }) {
-    if (command) setText(at("ran"), `$ pseudo-cluster ${command}`);
+  /** Shows the command that caused an event, for an audience. call: the command line prefix. */
+  showCommand({ command }, call) {
+    if (command) setText(at("ran"), `$ ${call} ${command}`);
   }
 
   /** Shows an event below the diagram. since: the time from which it is counted. */

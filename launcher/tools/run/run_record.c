@@ -68,7 +68,7 @@ static int frames_by_time(const void *pa, const void *pb)
 void run_record_read(struct run_record *r, const char *folder, const char *traffic_root)
 {
     enum { IDS = 256 };
-    *r = (struct run_record){.files = xcalloc(IDS, sizeof *r->files)};
+    *r = (struct run_record){.files = xcalloc(IDS, sizeof *r->files), .has_traffic = traffic_root != NULL};
     for (int id = 0; id < IDS; id++) {
         char *path = xasprintf("%s/run/requests.%d", folder, id);
         struct bytes *file = &r->files[r->n_files];

@@ -228,6 +228,8 @@ json_t *run_verdict(const struct run_outcome *outcome, const struct events_log *
         put_fault(&text, incident, &v);
     else
         bytes_printf(&text, "No fault was injected.");
+    if (incident && !v.text && record->has_traffic)
+        bytes_printf(&text, " The clients of `--traffic` are not part of the test, and can have been affected.");
     if (*cause->cause && !states_cause(&v, exact)) bytes_printf(&text, " %s", cause->cause);
     const char *remedy = cause->remedy;
     if (!*remedy && is_script_broken(test))

@@ -17,14 +17,18 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base/text/typed.h"
 #include "base/xalloc.h"
 #include "launcher/cli/command.h"
+#include "launcher/cluster/cluster.h"
 #include "launcher/page/lessons.h"
 #include "launcher/page/pages.h"
 #include "launcher/protocol/fields.h"
 #include "launcher/system/http_server.h"
 #include "launcher/terminal/verb.h"
 #include "launcher/tools/ui/ui_private.h"
+#include "os/clock.h"
+#include "store/dir.h"
 
 enum { TOKEN_BYTES = 16, VISITS_MOST = 64, HOST_MOST = 32 };
 
@@ -37,6 +41,7 @@ struct ui {
     struct rejoin rejoin;
     char *redirect; /* path of the file of ui_redirect(), or NULL */
     struct visits visits;
+    int64_t loading_us; /* when a window has requested the page, until it has received an event; else 0 */
 };
 
 /* Only the page's own scripts and styles are allowed. Other pages cannot embed or read this one, nor learn its
@@ -223,6 +228,32 @@ static void answer_rejoin(struct ui *ui, struct evhttp_request *req)
     evhttp_clear_headers(&asked_for);
 }
 
+/* Returns true if the value of -C or --name selects the cluster of the page. Either may be NULL. */
+static bool is_own_cluster(const struct ui *ui, const char *dir, const char *name)
+{
+    /* The current folder of the user's terminal is unknown. */
+    if (dir ? *dir != '/' : !name) return false;
+
+    struct cluster named;
+    char *why = NULL;
+    const struct globals options = {.dir = dir, .name = name, .accepts_any_protocol = true};
+    bool is_found = cluster_locate(&named, &options, &why) == 0, is_own = is_found && dir_same(named.dir, ui->host.dir);
+    if (is_found) cluster_free(&named);
+    free(why);
+    return is_own;
+}
+
+/* Answers whether the parameter `dir` or `name` selects the cluster of the page. */
+static void answer_selects(struct ui *ui, struct evhttp_request *req)
+{
+    const char *query = evhttp_uri_get_query(evhttp_request_get_evhttp_uri(req));
+    struct evkeyvalq given = {0};
+    bool is_own = query && evhttp_parse_query_str(query, &given) == 0 &&
+                  is_own_cluster(ui, evhttp_find_header(&given, "dir"), evhttp_find_header(&given, "name"));
+    evhttp_clear_headers(&given);
+    answer_text(req, HTTP_OK, "OK", is_own ? "true" : "false");
+}
+
 /* Answers with the verbs that have buttons on the page. */
 static void answer_verbs(struct evhttp_request *req)
 {
@@ -359,6 +390,11 @@ static void route(struct ui *ui, struct evhttp_request *req, const char *name)
         answer_text(req, HTTP_OK, "OK", ui->call);
     } else if (strcmp(name, "secret") == 0) {
         answer_text(req, HTTP_OK, "OK", ui->rejoin.secret);
+    } else if (strcmp(name, "selects") == 0) {
+        answer_selects(ui, req);
+    } else if (strcmp(name, "loaded") == 0) {
+        ui->loading_us = 0;
+        answer_text(req, HTTP_OK, "OK", "");
     } else if (strcmp(name, "verbs") == 0) {
         answer_verbs(req);
     } else if (strcmp(name, "lessons") == 0) {
@@ -373,6 +409,7 @@ static void route(struct ui *ui, struct evhttp_request *req, const char *name)
         answer_server(ui, req, name + 7);
     } else {
         if (!*name) ui_end_redirect(ui);
+        if (!*name) ui->loading_us = clock_us();
         answer_page(req, name);
     }
 }
@@ -472,10 +509,11 @@ static const char *ui_redirect(struct ui *ui, const char *folder)
     return ui->redirect;
 }
 
-/* Returns the number of windows that show the page. */
+/* Returns the number of windows that show the page, or are loading it. A window can be closed while it is loading. */
 static size_t ui_visitors(const struct ui *ui)
 {
-    size_t n = 0;
+    constexpr int64_t loads_within_us = 120 * US_PER_S;
+    size_t n = ui->loading_us && clock_us() - ui->loading_us < loads_within_us;
     for (const struct list *l = ui->visits.streams.next; l != &ui->visits.streams; l = l->next) n++;
     return n;
 }

@@ -4,6 +4,8 @@
  *   GET  /rejoin?nonce=...   the present token for tabs of an earlier run, encrypted (rejoin.c); needs no token
  *   GET  TOKEN/secret        the secret for that
  *   GET  TOKEN/call          the command line prefix for suggested commands
+ *   GET  TOKEN/selects?...   true if the parameter `dir` or `name` selects this cluster, as -C or --name does
+ *   GET  TOKEN/loaded        the window that has requested the page has received its first event
  *   GET  TOKEN/events        the events of `watch --json` as server-sent events, each with a sentence (says)
  *   GET  TOKEN/read?...      the output of tree, log, timeline, why or sessions: lines of JSON
  *   GET  TOKEN/server/3/connections, .../watches_by_path    the response of that server's AdminServer
@@ -17,10 +19,10 @@
  * The token gives the same rights as the user has. So only the user gets the address, the server rejects other host
  * names and requests from other pages, and GET requests change nothing.
  *
- * The page is a client like the commands. Its requests go over a socket pair to launcher/supervisor/process/control.c, and it
- * receives the lines of `watch`. Commands outside the event loop read trees, logs and timelines (reader.c). So the
- * page has exactly the abilities of the commands. All tabs share one stream of events (worker.js), and a click does not
- * occupy a connection while its operation runs, because browsers open only six connections to a host.
+ * The page is a client like the commands. Its requests go over a socket pair to launcher/supervisor/process/control.c,
+ * and it receives the lines of `watch`. Commands outside the event loop read trees, logs and timelines (reader.c). So
+ * the page has exactly the abilities of the commands. All tabs share one stream of events (worker.js), and a click does
+ * not occupy a connection while its operation runs, because browsers open only six connections to a host.
  *
  * launcher/page/styles/design.css has the rules for the look of the page and of the reports.
  *

@@ -26,7 +26,7 @@ module.exports = {
     await tab.locator("#incidents .replay").first().press("Enter");
     await tab.locator("#replay-at").fill("1000");
     await tab.locator("#caption", { hasText: / why/ }).waitFor();
-    const texts = await tab.locator("#lesson pre, #caption").allTextContents();
+    const texts = await tab.locator("#lesson pre, #caption, #ran").allTextContents();
     await tab.close();
     return { copied, commands: texts.flatMap((text) => text.match(/pseudo-cluster [^\n]*/g) ?? []) };
   },
@@ -109,11 +109,11 @@ module.exports = {
   /** Runs lines in the command bar, each after the focus was on a button. steps: JSON, pairs of its name and a line. Returns the results. */
   async typed(page, steps) {
     const outcomes = [];
-    for (const [button, line] of JSON.parse(steps)) {
-      await page.getByRole("button", { name: button, exact: true }).focus();
+    for (const [button, line, shown = line] of JSON.parse(steps)) {
+      if (button) await page.getByRole("button", { name: button, exact: true }).focus();
       await page.locator("#command").fill(line);
       await page.locator("#command").press("Enter");
-      outcomes.push(await page.locator("#outcome", { hasText: `${line}: ` }).innerText());
+      outcomes.push(await page.locator("#outcome", { hasText: `${shown}: ` }).innerText());
     }
     return { outcomes };
   },

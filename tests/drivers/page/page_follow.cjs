@@ -116,6 +116,26 @@ const scenes = {
     return { menu, election, sentences: await sentencesBy(page, "ArrowRight") };
   },
 
+  /** Reloads the lessons, whose scripts arrive only after this time. Then runs the lessons 4 and 6. Returns the explanation of the first one, and
+   * the incident that the second one replays. */
+  async lateLessons(page, delayMs) {
+    const address = page.url();
+    await page.route("**/page.js", (route) => setTimeout(() => route.continue(), Number(delayMs)));
+    await page.goto("about:blank");
+    await page.goto(address, { waitUntil: "commit" });
+    const loading = await page.locator("#latest p").innerText();
+
+    await page.getByRole("button", { name: /isolated leader/ }).click();
+    await buttonOf(page, "Nowhere").click();
+    await page.locator("#lesson table").waitFor();
+    const isolated = await page.locator("#lesson").textContent();
+    await buttonOf(page, "All lessons").click();
+    await page.getByRole("button", { name: /dies during recovery/ }).click();
+    await page.getByRole("button", { name: /higher zxid/ }).click();
+    await page.locator("#lesson table").waitFor();
+    return { loading, isolated, replays: await buttonOf(page, "Replay what happened").count(), title: await page.locator("#stage-title").innerText() };
+  },
+
   /** Takes a picture of a write in which the leader dies, with its result beside it. */
   async followPicture(page, folder, ...call) {
     const agree = await watchAgreement(page, call);

@@ -17,6 +17,25 @@ module.exports = {
     };
   },
 
+  /** Returns the text of the verdict of a report. */
+  async verdictText(page) {
+    return { text: await page.locator("#verdict").innerText() };
+  },
+
+  /** Opens the report in another time zone. Returns its headline, the times and phases of its incidents, and the servers at the beginning of
+   * the replay. */
+  async outageElsewhere(page) {
+    const session = await page.context().newCDPSession(page);
+    await session.send("Emulation.setTimezoneOverride", { timezoneId: "Asia/Kathmandu" });
+    await page.reload();
+    await page.locator("#replay-at").fill("0");
+    await page.locator(".server.leader").waitFor();
+    const incidents = await page.locator("#incidents > li").evaluateAll((all) => all.map((one) =>
+      ({ time: one.querySelector("time").textContent, length: one.querySelector(".length").textContent, phases: one.querySelector(".phases")?.ariaLabel ?? "" })));
+    const servers = await page.locator(".server").evaluateAll((all) => all.map((server) => server.ariaLabel));
+    return { headline: await page.locator("#verdict h2").innerText(), incidents, servers };
+  },
+
   /** Reads how the outage is drawn, and the times on the axis. */
   async outageMark(page) {
     const mark = page.locator(".log-mark", { hasText: "outage" });

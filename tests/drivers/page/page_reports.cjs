@@ -165,8 +165,15 @@ module.exports = {
     const columns = await page.getByRole("table").first().getByRole("columnheader").allInnerTexts();
     const opened = await page.getByRole("region", { name: "Chosen trial" }).innerText();
     await page.getByRole("button", { name }).click();
-    return { cells, columns, opened, chosen: await page.getByRole("region", { name: "Chosen trial" }).innerText(), incidents: await page.locator("#incidents").innerText(),
-      replays: await page.locator("#replay").isVisible() };
+    const chosen = () => page.getByRole("region", { name: "Chosen trial" }).innerText();
+    const seen = { cells, columns, opened, chosen: await chosen(), incidents: await page.locator("#incidents").innerText(), replays: await page.locator("#replay").isVisible() };
+
+    await page.getByRole("button", { name: "Copy link" }).click();
+    await page.waitForURL(/#/);
+    const link = page.url();
+    await page.goto("about:blank");
+    await page.goto(link);
+    return { ...seen, linked: await chosen() };
   },
 
   /** Opens a large znode, and counts the presses of Tab to the first action. */

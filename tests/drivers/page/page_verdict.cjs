@@ -9,22 +9,24 @@ const LINE_WITHIN_MS = 60e3; // shorter than the limit of the scene, so that the
 async function cardOf(page) {
   await page.evaluate(() => new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn))));
   return {
+    effect: await page.locator("#latest .effect").innerText(),
     lines: await page.locator("#latest .clients li").allInnerTexts(),
     remedy: (await page.locator("#latest .remedy").allInnerTexts()).join(),
     hidden: await page.evaluate(unreadable, "#latest .headline, #latest .clients li, #latest .remedy"),
+    hiddenFailures: await page.evaluate(unreadable, "#latest .headline, #latest .clients li.bad, #latest .remedy"),
   };
 }
 
 module.exports = {
   /** Runs steps, and returns the top card after each one. steps: JSON, a list of a command line and the patterns of the lines that the card
-   * must get. The line "reload" reloads the page, and "click NAME" presses "Expire session" for a service. picture: a file for a screenshot
-   * of the last card, or "". */
+   * must get. The line "reload" reloads the page, "click NAME" presses "Expire session" for a service, "press LABEL" presses a button,
+   * "select TEXT" selects an entry of the history, and "look" does nothing. picture: a file for a screenshot of the last card, or "". */
   async verdicts(page, steps, picture, command, ...rest) {
     await page.emulateMedia({ reducedMotion: "reduce" });
     const cards = [];
     for (const [line, ...patterns] of JSON.parse(steps)) {
       const [verb, ...operands] = line.split(" ");
-      if (cards.length === 0) for (let i = 0; i < READINGS; i++) await page.waitForResponse(/dump$/);
+      if (cards.length === 0 && (await page.locator("#services").isVisible())) for (let i = 0; i < READINGS; i++) await page.waitForResponse(/dump$/);
       if (verb === "reload") {
         await page.reload();
       } else if (verb === "click") {
@@ -32,12 +34,16 @@ module.exports = {
         await page.getByRole("button", { name: "Expire session", exact: true }).press("Enter");
         await page.locator("#outcome", { hasText: `1 session of service ${operands[0]} expired` }).waitFor({ timeout: LINE_WITHIN_MS });
         await page.locator("#latest .headline", { hasText: "1 session expired" }).waitFor();
-      } else {
+      } else if (verb === "press") {
+        await page.getByRole("button", { name: operands.join(" "), exact: true }).first().press("Enter");
+      } else if (verb === "select") {
+        await page.locator("#strip button", { hasText: operands[0] }).first().press("Enter");
+      } else if (verb !== "look") {
         execFileSync(command, [...rest, verb, ...operands]);
       }
 
       for (const pattern of patterns) {
-        await page.locator("#latest :is(.clients li, .remedy)", { hasText: new RegExp(pattern) }).first().waitFor({ timeout: LINE_WITHIN_MS }).catch(async () => {
+        await page.locator("#latest :is(.headline, .effect, .clients li, .remedy), #traffic-now", { hasText: new RegExp(pattern) }).first().waitFor({ timeout: LINE_WITHIN_MS }).catch(async () => {
           throw new Error(`after ${line}, no line matches ${pattern}: ${await page.locator("#latest").innerText()}`);
         });
       }

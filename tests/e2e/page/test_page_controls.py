@@ -1,6 +1,7 @@
 """Tests the buttons, the keys and the command bar of the page in a browser. The scenes are in page_controls.cjs."""
 import json
 import os
+import os
 import sys
 
 import browser
@@ -20,6 +21,7 @@ class Controls(browser.Browser):
         folder = self.page(3)
         seen = self.see("lessonCommands")
         self.assertRegex(seen["copied"], r" -C \S+ kill 2$")
+        self.assertRegex(seen["commands"][-1], " stop zoo2$", "the last command, in the large view")
         self.assertTrue(any(" why" in command for command in seen["commands"]), seen)
         for command in seen["copied"], *seen["commands"]:
             self.assertRegex(command, r"pseudo-cluster -C \S+/pseudo-cluster-")
@@ -96,6 +98,19 @@ class Controls(browser.Browser):
         self.page(3)
         steps = [("Kill the leader", "status"), ("Write a znode", "timeline --last 1"), ("Kill the leader", "statuss")]
         self.check_recorded("typed-commands", self.see("typed", json.dumps(steps))["outcomes"])
+
+    def test_a_pasted_command_runs_unless_it_selects_another_cluster(self) -> None:
+        self.env["XDG_STATE_HOME"] = self.folder
+        self.addCleanup(self.pc, None, "--name", "own", "down")
+        self.ok(None, "--name", "own", "up", "3")
+        folder = os.path.join(self.folder, "pseudo-cluster", "own")
+        self.open(folder)
+        accepted = [("", "pseudo-cluster slow 1 --delay 10ms", "slow 1 --delay 10ms"), ("Heal", f"$ ./pseudo-cluster -C '{folder}/' heal 1", "heal 1"),
+                    ("Kill the leader", "pseudo-cluster slow 2 --name=own --delay 1ms", "slow 2 --delay 1ms")]
+        refused = [("", f"pseudo-cluster {option} kill 1") for option in ("--name other", f"-C {self.folder}", "-C .")]
+        outcomes = self.see("typed", json.dumps(accepted + refused))["outcomes"]
+        self.assertEqual(["remove the option" in outcome for outcome in outcomes], [False] * 3 + [True] * 3, outcomes)
+        self.assertEqual([incident["kind"] for incident in self.objects(folder, "timeline")], ["boot", "slow", "heal", "slow"])
 
     def test_the_advice_of_a_write_without_a_quorum_selects_the_cluster(self) -> None:
         folder = self.page(3)

@@ -55,11 +55,21 @@ class Following(browser.Browser):
         self.assertEqual((seen["lanes"], seen["overflow"]), (13, 0))
         self.assertLess(seen["rows"], 8)
 
-    def test_lessons_are_chosen_from_a_menu_and_begin_their_results_with_the_replay(self):
+    def open_lessons(self) -> None:
         learn = subprocess.Popen([program("pseudo-cluster"), "--json", "learn", "--page"], stdout=subprocess.PIPE, text=True, env=self.env)
         self.addCleanup(learn.communicate)
         self.addCleanup(learn.terminate)
         self.address = json.loads(learn.stdout.readline())["address"]
+
+    def test_the_lessons_outlast_a_slow_reload_and_explain_their_recoveries(self) -> None:
+        self.open_lessons()
+        seen = self.see("lateLessons", 8000)
+        self.assertIn("learn --page", seen["loading"])
+        self.assertRegex(seen["isolated"], r"(?s)SNAP, because.*TRUNC.*synchronised: SNAP")
+        self.assertEqual((seen["replays"], seen["title"]), (1, "Replay in slow motion"))
+
+    def test_lessons_are_chosen_from_a_menu_and_begin_their_results_with_the_replay(self):
+        self.open_lessons()
         seen = self.see("lessonMenu")
         self.assertEqual(len(seen["menu"]), 7)
         self.assertIn("SIGKILL", seen["election"])

@@ -110,8 +110,16 @@ class Verdicts(browser.Browser):
         self.assertEqual((seen["cells"], seen["columns"][1:], seen["replays"]), (2, ["SNAP"], True))
         self.assertIn("--only 'SNAP ", seen["opened"])
         self.assertIn("--only 'SNAP leader sync-sent kill'", seen["chosen"])
+        self.assertEqual(seen["linked"], seen["chosen"])
+        self.assertNotEqual(seen["linked"], seen["opened"])
         self.assertIn("step sync-sent", seen["incidents"])
         self.assertNotIn("history-stored", seen["incidents"])
+
+    def test_the_report_of_run_excludes_the_clients_of_traffic(self) -> None:
+        path = os.path.join(self.folder, "report.html")
+        self.ok(None, "run", "--traffic", "rate=200", "--report", path, "--", program("pseudo-cluster"), "kill", "leader")
+        self.address = "file://" + path
+        self.assertRegex(self.see("verdictText")["text"], "no effect .* client of the test. The clients of --traffic are not part of the test")
 
     def test_the_report_of_run_states_an_interrupted_write_once(self):
         program_text = "import os, subprocess, sys, kazoo.client as k; c = k.KazooClient(os.environ['ZOOKEEPER_CONNECT']); c.start(60)\n" \

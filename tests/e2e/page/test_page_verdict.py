@@ -1,6 +1,9 @@
 """Tests the lines about services in the verdict of the page. The scene is in page_verdict.cjs. SCREENSHOTS=FOLDER saves pictures."""
 import json
 import os
+import signal
+import socket
+import struct
 import sys
 from typing import Any
 
@@ -9,7 +12,7 @@ import harness
 import needs
 import page_service
 import sample_service
-from ensemble import program
+from ensemble import program, wait_for
 
 AFTER = r"after [\d.]+ m?s"
 RESTORED = f"opened a new session {AFTER}, and has its ephemeral znode again$"
@@ -81,6 +84,61 @@ class Verdict(browser.Browser):
         self.ok(folder, "spawn", "a", "--ready", "children /members = 1", "--", sys.executable, "-B", page_service.__file__, "/members/{session}", "careful")
         card, = self.cards(folder, ["expire service:a", "^a " + RESTORED])
         self.assertEqual(card["remedy"], "")
+
+    def test_the_failed_services_and_the_remedy_are_readable_beside_six_servers(self) -> None:
+        folder = self.cluster()
+        self.ok(folder, "up", "5", "--observers", "1", "--set", "tickTime=400")
+        self.open(folder)
+        self.spawn(folder, "a", "careless")
+        self.ok(folder, "spawn", "b", "--", sys.executable, "-B", sample_service.__file__, "b", "give-up")
+        self.ok(folder, "isolate", "leader")
+        card, = self.cards(folder, ["expire --all", "^a .*/a is missing", "^b has not reconnected", "What to change"], picture="six-servers")
+        self.assertEqual(card["hidden"], [])
+
+    def test_a_former_leader_that_answers_old_attempts_affects_no_client(self) -> None:
+        folder = self.cluster()
+        self.ok(folder, "up", "3", "--set", "tickTime=200")
+        self.open(folder)
+        session = self.kazoo(self.status(folder)["servers"][0]["client"], timeout=20.0).client_id
+        self.ok(folder, "pause", "3")
+
+        # The attempt waits in the socket of zoo3 while the client reconnects to zoo1.
+        host, _, port = self.status(folder)["servers"][2]["client"].rpartition(":")
+        with socket.create_connection((host, int(port))) as attempt:
+            request = struct.pack(">iqiqi16s", 0, 0, 4000, session[0], 16, session[1])
+            attempt.sendall(struct.pack(">i", len(request)) + request)
+        wait_for("the reconnect", lambda: self.objects(folder, "timeline", "--last", "1")[0]["clients"]["sessions_resumed"])
+
+        card, = self.cards(folder, ["press Heal", "^healed: zoo3", "no effect on a client"])
+        resumed, = self.objects(folder, "timeline", "--last", "1")
+        self.assertIn("session-resumed", [event["fact"] for event in resumed["facts"]])
+        self.assertEqual((card["lines"], resumed["verdict"], resumed["clients"]["sessions_left"], resumed["clients"]["sessions_resumed"]),
+                         ([], None, 0, 0))
+
+    def test_a_write_of_traffic_gets_no_remedy_and_a_heal_repeats_no_crash(self) -> None:
+        folder = self.page(3)
+        for name in "a", "b":
+            self.spawn(folder, name, "careful")
+        *_, killed = self.cards(folder, ["press Start traffic", "per second"],
+                                ["kill leader --at quorum-acked", "^a reconnected", "^b reconnected", "ConnectionLoss"], ["reload", "^a reconnected"])
+        self.assertEqual(killed["remedy"], "")
+
+        self.ok(folder, "slow", "1", "--delay", "1ms")
+        os.kill(self.status(folder)["services"][0]["pid"], signal.SIGKILL)
+        _, healed = self.cards(folder, ["look", "^a lost .*crashed"], ["heal 1", "^healed"])
+        self.assertEqual((healed["lines"], "crash" in healed["effect"]), ([], False))
+
+    def test_the_services_of_an_earlier_run_are_no_clients_without_spawn(self) -> None:
+        folder = self.page(1)
+        for name in "a", "b":
+            self.spawn(folder, name, "careful")
+        self.ok(folder, "expire", "--all")
+        self.ok(folder, "wait", "services")
+        self.ok(folder, "down")
+        self.ok(folder, "up")
+        self.open(folder)
+        cards = self.cards(folder, ["look", "^boot"], ["select expire", "2 sessions expired"])
+        self.assertEqual([line for card in cards for line in card["lines"] if "without spawn" in line], [])
 
     def test_ten_services_have_a_line_each_and_other_clients_share_one(self) -> None:
         folder = self.page(3)

@@ -1,6 +1,7 @@
 """Tests the report of `postmortem` in a browser. The scene is in page_outage.cjs."""
 import glob
 import os
+import re
 
 import browser
 import harness
@@ -8,8 +9,31 @@ import harness
 RECORDING = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "outages", "pause-leader")
 
 
+def milliseconds(text: str) -> float:
+    """Returns the sum of the durations in a text."""
+    return sum(float(number) * (1 if unit == "ms" else 1000) for number, unit in re.findall(r"([\d.]+) (m?s)\b", text))
+
+
 @harness.peers
 class OutageReport(browser.Browser):
+    def report(self, recording: str) -> None:
+        path = os.path.join(self.folder, "report.html")
+        self.ok(None, "postmortem", "--html", path, *sorted(glob.glob(os.path.join(glob.escape(os.path.dirname(RECORDING)), recording, "*.gz"))))
+        self.address = "file://" + path
+
+    def test_the_incidents_have_the_clock_and_the_outage_of_the_headline(self) -> None:
+        self.report("kill-leader")
+        seen = self.see("outageElsewhere")
+        outages = [incident for incident in seen["incidents"] if incident["length"]]
+        self.assertIn(f"from {outages[0]['time'][-8:]}.", seen["headline"])
+        for incident in outages:
+            self.assertAlmostEqual(milliseconds(incident["phases"]), milliseconds(incident["length"]), delta=100)
+        self.assertEqual(sorted(re.search("leader|follower", server)[0] for server in seen["servers"]), ["follower", "follower", "leader"], seen)
+
+    def test_a_report_without_an_outage_has_the_conclusions_of_the_text(self) -> None:
+        self.report("disk-slow")
+        self.assertRegex(self.see("verdictText")["text"], r"(?s)^The logs show no loss of the leader.*slow disk.*no expired session")
+
     def test_the_report_has_a_timeline_for_each_log_and_a_click_shows_the_lines(self):
         path = os.path.join(self.folder, "report.html")
         self.ok(None, "postmortem", "--html", path, *sorted(glob.glob(os.path.join(glob.escape(RECORDING), "*.gz"))))

@@ -188,7 +188,7 @@ const drawLogFiles = ({logs, notes, version, ids}) =>
          ...notes.map(({text}) => html("p", {class : "hint"}, text)));
 
 /** Draws a verdict whose field `outage` has the data of answer_page.c. The longest outage is shown first. */
-export function drawOutageReport({ good, headline, again, outage: data }) {
+export function drawOutageReport({ good, headline, text: conclusion, again, outage: data }) {
   const { logs, outages, rest, count } = data;
   const top = html("div", { class: "log-report" });
   const show = (outage) => {
@@ -202,6 +202,7 @@ export function drawOutageReport({ good, headline, again, outage: data }) {
                  html("h2", {}, ...prose(title, true)),
                  count > 1 ? html("p", {class : "log-choice"}, `${count} outages, the longest first `, choice) : null,
                  html("div", {class : "log-causes"}, ...drawLogCauses(outage ?? rest, data)),
+                 conclusion ? html("p", {}, ...prose(`${conclusion}.`, true)) : null,
                  ...logs.limits.map((text) => html("p", {class : "warn"}, `These logs cannot show ${text}.`)),
                  again ? html("div", {class : "again"}, html("b", {}, "Repeat it"), command(again)) : null),
             logs.timeless ? null : drawLogPicture(data, outage),

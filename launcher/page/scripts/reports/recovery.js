@@ -5,6 +5,8 @@ import { command, html, prose } from "../show.js";
 const CELL_RESULTS = { passed: ["✓", "good", "passed"], failed: ["✗", "bad", "failed"], "not-reached": ["–", "warn", "step not reached"] };
 const FAULT_LETTERS = { kill: "K", "power-loss": "L", pause: "P", isolate: "I" };
 
+const cellButtons = new Map(); // by cell
+
 /** Returns the cell that the report opens with: the first failure with a replay, or else the first cell with one. */
 export function firstCell({ cells }) {
   const replayable = cells.filter((cell) => cell.incidents.length > 0);
@@ -15,7 +17,9 @@ function drawCellButton(cell, first, select) {
   const [symbol, look, words] = CELL_RESULTS[cell.result];
   const label = `${cell.cell}: ${words}`;
   const letters = cell.faults.map(({ fault }) => FAULT_LETTERS[fault]).join("");
-  return html("button", { type: "button", class: look, title: label, "aria-label": label, "aria-pressed": String(cell === first), onclick: (event) => select(cell, event.currentTarget) }, letters, symbol);
+  const button = html("button", { type: "button", class: look, title: label, "aria-label": label, "aria-pressed": String(cell === first), onclick: (event) => select(cell, event.currentTarget) }, letters, symbol);
+  cellButtons.set(cell, button);
+  return button;
 }
 
 /** Draws the table of one role. A pair of faults is in the place of its first fault. */
@@ -40,7 +44,10 @@ function drawChosenCell({ cell, result, text, detail, again, acknowledged }) {
     html("div", { class: "again quoted" }, html("b", {}, "Repeat it"), command(again))];
 }
 
-/** Returns the table, and a section for the cell that is replayed. replay(incidents) shows the incidents of that cell. */
+/** Selects a cell as a click on its button does. */
+export const selectCell = (cell) => cellButtons.get(cell)?.click();
+
+/** Returns the table, and a section for the cell that is replayed. replay(cell) shows the incidents of that cell. */
 export function drawRecovery(recovery, replay) {
   const first = firstCell(recovery);
   const shown = { ...recovery, first, kinds: recovery.kinds.filter((kind) => recovery.cells.some((cell) => cell.kind === kind)) };
@@ -51,7 +58,7 @@ export function drawRecovery(recovery, replay) {
     button.setAttribute("aria-pressed", "true");
     chosen.hidden = false;
     chosen.replaceChildren(...drawChosenCell(cell));
-    replay(cell.incidents);
+    replay(cell);
     chosen.scrollIntoView();
   };
   const ofLeader = (leads) => recovery.cells.filter(({ faults }) => (faults[0].role === "leader") === leads);

@@ -2,18 +2,21 @@
 import { withPastTitles } from "../commands.js";
 import { beginFrames } from "../frames.js";
 import { drawIncident } from "../incidents.js";
-import { findMoment, formatMoment, parseMoment } from "./moment.js";
+import { findMoment, formatIncident, formatMoment, parseMoment } from "./moment.js";
 import { drawOutageReport } from "./outage.js";
-import { drawRecovery, firstCell } from "./recovery.js";
+import { drawRecovery, firstCell, selectCell } from "./recovery.js";
 import { Stage } from "../stage.js";
 import { showRecorded } from "../chart.js";
 import { recordedSeries } from "../series.js";
 import { drawRecordedServices } from "../services.js";
-import { at, copyText, duration, html, plainText, prose, setText } from "../show.js";
+import { at, copyText, duration, html, plainText, prose, setText, setZone } from "../show.js";
 import { drawVerdict } from "../verdict.js";
 
-const { name, verdict, test, explored, recovery, incidents: recordedIncidents, samples = [] } = JSON.parse(at("recorded").textContent);
+const { name, verdict, test, explored, recovery, zone = null, incidents: recordedIncidents, samples = [] } = JSON.parse(at("recorded").textContent);
 const incidents = withPastTitles(recordedIncidents ?? (recovery && firstCell(recovery)?.incidents) ?? []);
+let trial = recovery ? recovery.cells.indexOf(firstCell(recovery)) + 1 : 0; // the number of the cell of these incidents
+const incidentLink = ({ incident }) => formatIncident(trial, incident);
+setZone(verdict?.outage?.zone ?? zone);
 const stage = new Stage(() => {});
 const traffic = recordedSeries(incidents, samples);
 
@@ -36,17 +39,19 @@ function choose(incident) {
 }
 
 /** Replaces the incidents by those of a cell of `torture --recovery`, and plays the first one. */
-function showIncidentsOf(ofCell) {
-  const own = withPastTitles(ofCell);
+function showIncidentsOf(cell) {
+  trial = recovery.cells.indexOf(cell) + 1;
+  const own = withPastTitles(cell.incidents);
   incidents.splice(0, incidents.length, ...own);
   for (const id of ["stage", "happened"]) at(id).hidden = own.length === 0;
-  at("incidents").replaceChildren(...own.map((incident) => drawIncident(incident, choose, { opened: new Set([incident.incident]) })));
+  at("incidents").replaceChildren(...own.map((incident) => drawIncident(incident, choose, { opened: new Set([incident.incident]), link: incidentLink(incident) })));
   if (own.length > 0) play(own[0]);
 }
 
 /** Shows the event that the address names. */
 function openMoment() {
   const moment = parseMoment(location.hash);
+  if (recovery && moment?.trial && moment.trial !== trial) selectCell(recovery.cells[moment.trial - 1]);
   const incident = incidents.find((one) => one.incident === moment?.incident);
   if (!incident) return;
   play(incident);
@@ -64,7 +69,7 @@ function copyMoment() {
   const { replay } = stage;
   const index = replay.shownEvent();
   replay.playing = false;
-  history.replaceState(null, "", index < 0 ? `#i${replay.incident.incident}` : formatMoment(replay.incident.incident, replay.eventTimes(), index));
+  history.replaceState(null, "", index < 0 ? incidentLink(replay.incident) : formatMoment(incidentLink(replay.incident), replay.eventTimes(), index));
   copyText(at("replay-link"), location.href);
 }
 
@@ -103,7 +108,7 @@ at("incidents").classList.add("all");
 incidents.reverse();
 const OPENED = 10; // incidents whose details are shown at first
 const opened = new Set(incidents.slice(0, OPENED).map((incident) => incident.incident));
-at("incidents").replaceChildren(...incidents.map((incident) => drawIncident(incident, choose, { opened })));
+at("incidents").replaceChildren(...incidents.map((incident) => drawIncident(incident, choose, { opened, link: incidentLink(incident) })));
 
 if (incidents.length > 0) {
   // Shows the state after the incident of the verdict, or else after the last one.

@@ -32,6 +32,10 @@ const struct outage *answer_first_outage(const struct story *s);
  */
 size_t answer_longest(const struct story *s, size_t n_outages, size_t *indexes, size_t most);
 
+#define NO_EXPIRY_TEXT "the logs show no expired session"
+/* Returns true if the answer has that sentence. */
+bool answer_denies_expiry(const struct story *s, const struct question *q);
+
 /* Appends a note on a line of its own. */
 void answer_put_note(struct bytes *b, const struct logs *logs, size_t index);
 

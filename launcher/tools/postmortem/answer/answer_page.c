@@ -94,11 +94,11 @@ static json_t *incidents_json(const struct story *s, const struct events_log *lo
     return shown;
 }
 
-/* Returns how many seconds the local time zone is ahead of UTC. The sentences contain local times. */
-static int64_t zone_seconds(int64_t at_us)
+/* Returns the headline of logs without an outage. It is the conclusion that the text begins with, if there is one. */
+static const char *headline_of_rest(const struct why *rest, const json_t *logs)
 {
-    int64_t seconds = at_us / SECOND_US;
-    return seconds - log_time_local(seconds);
+    bool has_only_lines = rest->n == 0 && !rest->well && json_array_size(FIELD(logs, TRACE_LOGS, timeline)) > 0;
+    return has_only_lines ? "what the logs show" : rest->summary;
 }
 
 /* The data of the page. */
@@ -129,16 +129,15 @@ void answer_page(struct bytes *b, const struct story *s, const struct events_log
                              earlier_us(log->runs->ended_us, s->interval.until_us)};
     /* Without an outage, a replay has nothing to show. */
     json_t *incidents = n ? incidents_json(s, log, all.all[longest[0]].event->at_us, &opened) : json_array();
-    json_t *verdict = report_verdict_json(&(struct report_verdict){
-        .is_good = !n && all.rest.well,
-        .again = q->again,
-        .headline = n                                                                  ? all.all[longest[0]].why.summary
-                    : all.rest.n || json_array_size(FIELD(logs, TRACE_LOGS, timeline)) ? "what the logs show"
-                                                                                       : all.rest.summary});
+    json_t *verdict = report_verdict_json(
+        &(struct report_verdict){.is_good = !n && all.rest.well,
+                                 .again = q->again,
+                                 .text = answer_denies_expiry(s, q) ? NO_EXPIRY_TEXT : NULL,
+                                 .headline = n ? all.all[longest[0]].why.summary : headline_of_rest(&all.rest, logs)});
     FIELD_SET(verdict, page_verdict, outage,
               OBJECT(page_outages, (logs, json_incref((json_t *)logs)), (outages, outages), (count, all.n),
                      (rest, part_json(&all.rest, &scene, whole)), (marks, marks_json(log, &near)),
-                     (zone, zone_seconds(whole.from_us)), (incident, NULL_UNLESS(opened, json_incref(opened)))));
+                     (zone, report_zone_seconds(whole.from_us)), (incident, NULL_UNLESS(opened, json_incref(opened)))));
     report_page_put(b, &(struct report){.name = "postmortem", .verdict = verdict, .incidents = incidents});
     json_decref(verdict);
     json_decref(incidents);

@@ -40,6 +40,7 @@ struct screen {
     size_t longest[OUTAGES_LISTED], n_longest;
     struct log_timeline timeline;
     json_t *limits;
+    bool denies_expiry;
 
     /* One attempt to fill the screens. */
     struct bytes text;
@@ -257,6 +258,21 @@ static bool is_ended_session(const struct session_verdict *v, const struct story
     return v->end && story_is_asked(s, v->end->at_us, v->end->at_us);
 }
 
+static size_t count_ended_sessions(const struct story *s)
+{
+    size_t ended = 0, at = 0;
+    for (struct map_slot *slot; (slot = map_next(&s->sessions, &at));) ended += is_ended_session(slot->value, s);
+    return ended;
+}
+
+bool answer_denies_expiry(const struct story *s, const struct question *q)
+{
+    json_t *limits = limits_json(s);
+    bool is_complete = json_array_size(limits) == 0;
+    json_decref(limits);
+    return count_ended_sessions(s) == 0 && !shows_expiry(s) && (q->lists_sessions || is_complete);
+}
+
 static void put_input(struct screen *x, const struct question *q)
 {
     const struct story *s = x->story;
@@ -267,10 +283,8 @@ static void put_input(struct screen *x, const struct question *q)
     for (size_t i = 0; i < json_array_size(s->logs->notes); i++)
         if (begin_entry(x, RANK_NOTE + i * RANK_NEXT)) answer_put_note(&x->text, s->logs, i);
 
-    size_t ended = 0, at = 0;
-    for (struct map_slot *slot; (slot = map_next(&s->sessions, &at));) ended += is_ended_session(slot->value, s);
-    bool may_deny = !ended && !shows_expiry(s) && (q->lists_sessions || json_array_size(x->limits) == 0);
-    if (may_deny && begin_entry(x, RANK_ALWAYS)) bytes_printf(&x->text, "the logs show no expired session\n");
+    size_t ended = count_ended_sessions(s);
+    if (x->denies_expiry && begin_entry(x, RANK_ALWAYS)) bytes_printf(&x->text, NO_EXPIRY_TEXT "\n");
     if (ended > 1 && !q->lists_sessions && begin_entry(x, RANK_ALWAYS))
         bytes_printf(&x->text, "%zu sessions ended: --sessions lists them with their causes\n", ended);
 
@@ -334,6 +348,7 @@ void answer_text(struct bytes *b, const struct story *s, const struct events_log
 {
     struct screen x = {s, answer_scene(log), .limits = limits_json(s), .remedies = json_object()};
     why_outages_find(&x.found, &x.scene, s->interval.from_us, s->interval.until_us);
+    x.denies_expiry = answer_denies_expiry(s, q);
     x.outages = answer_first_outage(s);
     x.n_longest = answer_longest(s, x.found.n, x.longest, OUTAGES_LISTED);
     x.timeline = log_timeline_find(s);
