@@ -98,13 +98,36 @@ void shell_lines(struct shell *sh);
 /* Prints an asynchronous message and restores the prompt after it. */
 void shell_print_notice(FILE *to, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
+/* Serves the session until standard input is readable. Returns false if the shell is to end or a signal arrived. */
+bool shell_await_input(struct shell *sh);
+/* Returns the prompt, which the caller frees. */
+char *shell_prompt(const struct shell *sh);
+
+/* zkcli_editor.c: the line editor. editor_open() returns false if libedit cannot start. */
+[[nodiscard]] bool editor_open(struct shell *sh);
+/* Returns the next line, which the caller frees. Returns NULL at the end of the input and after a signal. */
+[[nodiscard]] char *editor_read(void);
+/* Adds a line to those that the arrow keys recall. */
+void editor_remember(const char *line);
+/* Returns true while editor_read() shows a prompt. Other output must then be followed by editor_redraw(). */
+bool editor_is_reading(void);
+void editor_redraw(void);
+
 /* zkcli_history.c: the lines of earlier sessions, stored in $ZKCLI_HISTORY or ~/.zkcli_history. */
+enum { HISTORY_LINES_KEPT = 1000 };
 void shell_history_load(void);
 /* Appends a line to the file. Lines with secrets (addauth, digest) are not stored. */
 void shell_history_keep(const char *line);
 
 /* zkcli_complete.c: completion of commands and paths for the line editor. */
-void completion_init(struct shell *sh);
+struct completion {
+    char **choices; /* the commands, or the names of the znodes, that begin with the last word */
+    size_t count;
+    char *addition; /* the text to insert; "" if the choices have nothing more in common */
+};
+/* typed: the line up to the cursor. Free the result with completion_free(). */
+[[nodiscard]] struct completion completion_new(struct shell *sh, const char *typed);
+void completion_free(struct completion *c);
 /* Removes the slash that completion has appended to the last path of the line, because a path must not end with one.
  * `create` keeps it, because `create -s /a/` is valid. */
 void completion_trim(char *line);

@@ -6,106 +6,105 @@
 #include "client/shell/zkcli.h"
 
 #ifdef HAVE_LIBEDIT
-#include <editline/readline.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text/utf8.h"
 #include "base/xalloc.h"
 #include "client/hosts.h"
 #include "os/clock.h"
 
 enum { COMPLETION_WAIT = 1000 }; /* ms; a completion must not block the user for longer */
 
-static bool slash_added;    /* since the last completion_trim() */
-static struct shell *shell; /* global, because the line editor's callbacks have no argument */
-static struct {
-    char **names; /* the children of the znode that is being completed */
-    size_t count, next;
-} znodes;
+#define WORD_BREAKS " \t\n\"'"
 
-static char *command_next(const char *text, int again)
+static bool slash_added; /* since the last completion_trim() */
+
+static void offer(struct completion *c, const char *name, const char *typed)
 {
-    static const struct shell_command *next;
-    if (!again) next = shell_commands;
-    for (; next->name; next++) {
-        if (!(next->flags & COMMAND_OLD) && strncmp(next->name, text, strlen(text)) == 0)
-            return xstrdup((next++)->name);
-    }
-    return NULL;
+    if (strncmp(name, typed, strlen(typed)) != 0 || name[strcspn(name, WORD_BREAKS)] != '\0') return;
+    if ((c->count & (c->count - 1)) == 0) /* at each power of two */
+        c->choices = xrealloc(c->choices, (2 * c->count + 1) * sizeof *c->choices);
+    c->choices[c->count++] = xstrdup(name);
 }
 
-static char *znode_next(const char *text, int again)
-{
-    if (!again) znodes.next = 0;
-    const char *slash = strrchr(text, '/');
-    size_t folder = (size_t)(slash - text) + 1;
-    while (znodes.next < znodes.count) {
-        const char *name = znodes.names[znodes.next++];
-        bool fits = strncmp(name, slash + 1, strlen(slash + 1)) == 0;
-        if (fits && name[strcspn(name, " \t\"'")] == '\0') return xasprintf("%.*s%s", (int)folder, text, name);
-    }
-    return NULL;
-}
-
-static bool answer_wait(struct zk_answer *answer)
+static bool answer_wait(struct shell *sh, struct zk_answer *answer)
 {
     int64_t until = clock_ms() + COMPLETION_WAIT;
     for (int64_t left = COMPLETION_WAIT; !answer->done && left > 0 && signal_seen() == 0; left = until - clock_ms())
-        shell_iterate(shell, false, (int)left);
-    if (!answer->done) zk_drop_callbacks(shell->zk, answer);
+        shell_iterate(sh, false, (int)left);
+    if (!answer->done) zk_drop_callbacks(sh->zk, answer);
     return answer->done && answer->reply.err == ZK_OK;
 }
 
-/* Reads the names of all siblings of the typed path. */
-static void znodes_request(const char *text)
+/* Offers the siblings of the typed path. name: the part of the path after its last slash. */
+static void offer_znodes(struct completion *c, struct shell *sh, const char *path, const char *name)
 {
-    size_t len = (size_t)(strrchr(text, '/') - text);
-    char *folder = len == 0 ? xstrdup("/") : xasprintf("%.*s", (int)len, text);
-    size_t at;
+    int len = (int)(name - 1 - path);
+    char *folder = len == 0 ? xstrdup("/") : xasprintf("%.*s", len, path), **names = NULL;
+    size_t at, count = 0;
     if (!path_problem(folder, false, &at)) {
         struct zk_answer answer = {0};
-        zk_children(shell->zk, folder, NULL, zk_answer_take, &answer);
-        if (answer_wait(&answer)) znodes.names = names_of(answer.reply.names, true, &znodes.count);
+        zk_children(sh->zk, folder, NULL, zk_answer_take, &answer);
+        if (answer_wait(sh, &answer)) names = names_of(answer.reply.names, true, &count);
         zk_answer_free(&answer);
     }
+
+    for (size_t i = 0; i < count; i++) offer(c, names[i], name);
+    names_free(names, count);
     free(folder);
 }
 
-static bool has_children(const char *path)
+static bool has_children(struct shell *sh, const char *typed, const char *rest)
 {
     struct zk_answer answer = {0};
-    zk_exists(shell->zk, path, NULL, zk_answer_take, &answer);
-    bool found = answer_wait(&answer) && answer.reply.stat.num_children > 0;
+    char *path = xasprintf("%s%s", typed, rest);
+    zk_exists(sh->zk, path, NULL, zk_answer_take, &answer);
+    bool found = answer_wait(sh, &answer) && answer.reply.stat.num_children > 0;
     zk_answer_free(&answer);
+    free(path);
     return found;
 }
 
-static char **complete(const char *text, int start, int end)
+/* Returns the number of bytes with which all choices begin. It does not split a character of UTF-8. */
+static size_t common_length(const struct completion *c)
 {
-    (void)end;
-    rl_attempted_completion_over = 1;
-    rl_completion_append_character = ' ';
-    bool first = strspn(rl_line_buffer, " \t") >= (size_t)start;
-    if (first) return rl_completion_matches(text, command_next);
-    if (text[0] != '/' || !shell->zk) return NULL;
-    znodes_request(text);
-    char **found = rl_completion_matches(text, znode_next);
-    names_free(znodes.names, znodes.count);
-    memset(&znodes, 0, sizeof znodes);
-    bool one = found && found[0] && (!found[1] || !found[2]);
-    if (one && has_children(found[0])) {
-        rl_completion_append_character = '/';
-        slash_added = true;
+    const char *first = c->choices[0];
+    size_t len = strlen(first);
+    for (size_t i = 1; i < c->count; i++) {
+        size_t same = 0;
+        while (same < len && c->choices[i][same] == first[same]) same++;
+        len = same;
     }
-    return found;
+    while (len > 0 && first[len] && !utf8_sequence((const uint8_t *)first + len, strlen(first + len))) len--;
+    return len;
 }
 
-void completion_init(struct shell *sh)
+struct completion completion_new(struct shell *sh, const char *typed)
 {
-    static char breaks[] = " \t\n\"'";
-    shell = sh;
-    rl_completer_word_break_characters = breaks;
-    rl_attempted_completion_function = complete;
+    const char *word = typed + strlen(typed);
+    while (word > typed && !strchr(WORD_BREAKS, word[-1])) word--;
+    bool is_command = typed + strspn(typed, " \t") >= word, is_path = !is_command && *word == '/' && sh->zk;
+    const char *name = is_path ? strrchr(word, '/') + 1 : word;
+
+    struct completion c = {0};
+    if (is_path) offer_znodes(&c, sh, word, name);
+    for (const struct shell_command *command = shell_commands; is_command && command->name; command++)
+        if (!(command->flags & COMMAND_OLD)) offer(&c, command->name, name);
+
+    /* A single choice gets the separator that follows it. */
+    size_t known = strlen(name), common = c.count ? common_length(&c) : 0;
+    const char *rest = common > known ? c.choices[0] + known : "", *separator = "";
+    if (c.count == 1) separator = is_path && has_children(sh, word, rest) ? "/" : " ";
+    slash_added |= *separator == '/';
+    c.addition = xasprintf("%.*s%s", *rest ? (int)(common - known) : 0, rest, separator);
+    return c;
+}
+
+void completion_free(struct completion *c)
+{
+    names_free(c->choices, c->count);
+    free(c->addition);
 }
 
 void completion_trim(char *line)

@@ -5,7 +5,6 @@
 #include "client/shell/zkcli.h"
 
 #ifdef HAVE_LIBEDIT
-#include <editline/readline.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,7 +16,7 @@
 #include "os/files/file.h"
 #include "os/process/home.h"
 
-enum { LINES_KEPT = 1000, FILE_MAX = 1 << 20 };
+enum { FILE_MAX = 1 << 20 };
 
 static char *history_path(void)
 {
@@ -40,7 +39,7 @@ static size_t last_lines(struct slice all, size_t count)
 
 static void file_shorten(const char *path, struct slice all)
 {
-    size_t from = last_lines(all, LINES_KEPT);
+    size_t from = last_lines(all, HISTORY_LINES_KEPT);
     char *fresh = xasprintf("%s.%ld", path, (long)getpid());
     int fd = open(fresh, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd >= 0) {
@@ -57,14 +56,13 @@ void shell_history_load(void)
     if (path) file_read(&all, path, FILE_ANY_SIZE); /* without the file, the history is empty */
     struct slice s = bytes_slice(&all);
     if (s.len > FILE_MAX) file_shorten(path, s);
-    for (size_t at = last_lines(s, LINES_KEPT); at < (size_t)s.len;) {
+    for (size_t at = last_lines(s, HISTORY_LINES_KEPT); at < (size_t)s.len;) {
         uint8_t *end = memchr(all.data + at, '\n', (size_t)s.len - at);
         if (!end) break; /* another process is writing this line */
         *end = '\0';
-        add_history((const char *)s.p + at);
+        editor_remember((const char *)s.p + at);
         at = (size_t)(end - s.p) + 1;
     }
-    stifle_history(LINES_KEPT);
     bytes_free(&all);
     free(path);
 }

@@ -9,9 +9,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#ifdef HAVE_LIBEDIT
-#include <editline/readline.h>
-#endif
 
 #include "base/text/utf8.h"
 #include "base/xalloc.h"
@@ -21,11 +18,6 @@
 
 enum { FIRST_WAIT = 300 }; /* ms */
 
-#ifdef HAVE_LIBEDIT
-static struct shell *editing; /* global, because the line editor's callbacks have no argument */
-static bool prompt_shown;
-#endif
-
 /* Waits briefly for the connection, so that the first prompt shows the session as connected. */
 static void first_wait(struct shell *sh)
 {
@@ -34,8 +26,7 @@ static void first_wait(struct shell *sh)
         shell_iterate(sh, false, (int)left);
 }
 
-/* Serves the session until standard input is readable. Returns false if the shell is to end or a signal arrived. */
-static bool input_wait(struct shell *sh)
+bool shell_await_input(struct shell *sh)
 {
     while (!sh->quit && signal_seen() == 0) {
         if (shell_iterate(sh, true, -1)) return true;
@@ -71,8 +62,8 @@ static void lines_take(struct shell *sh, struct bytes *in, bool *begun)
     }
 }
 
-/* Returns the prompt. It shows only the first of several servers, to leave space for the line. */
-static char *prompt_make(const struct shell *sh)
+/* The prompt shows only the first of several servers, to leave space for the line. */
+char *shell_prompt(const struct shell *sh)
 {
     const char *more = strchr(sh->hosts, ','), *root = strchr(sh->hosts, '/');
     int first = (int)strcspn(sh->hosts, ",");
@@ -84,11 +75,11 @@ static void lines_plain(struct shell *sh)
 {
     struct bytes in = {0};
     for (bool more = true, begun = false; more && !sh->quit;) {
-        char *prompt = sh->interactive ? prompt_make(sh) : xstrdup("");
+        char *prompt = sh->interactive ? shell_prompt(sh) : xstrdup("");
         printf("%s", prompt);
         fflush(stdout);
         free(prompt);
-        if (!input_wait(sh)) break;
+        if (!shell_await_input(sh)) break;
         ssize_t n = read(STDIN_FILENO, bytes_room(&in, 4096), 4096);
         if (n < 0 && (errno == EINTR || errno == EAGAIN)) continue;
         more = n > 0;
@@ -103,57 +94,40 @@ static void lines_plain(struct shell *sh)
 }
 
 #ifdef HAVE_LIBEDIT
-static void line_edited(char *line)
+static void line_edited(struct shell *sh, char *line)
 {
-    prompt_shown = false;
-    rl_callback_handler_remove();
-    if (!line) {
-        printf("\n");
-        editing->quit = true;
-        return;
-    }
     completion_trim(line);
     if (line[strspn(line, " \t")] != '\0') {
-        add_history(line);
+        editor_remember(line);
         shell_history_keep(line);
     }
-    shell_line(editing, line);
-    free(line);
+    shell_line(sh, line);
     if (signal_seen() == SIGINT) signal_clear(); /* the signal has ended the command */
 }
 
-/* Handles a signal at the prompt: Ctrl-C drops the line, any other signal ends the shell. */
-static void line_drop(void)
+/* Ctrl-C drops the line. Any other signal and the end of the input end the shell. */
+static void line_drop(struct shell *sh)
 {
     int number = signal_seen();
-    prompt_shown = false;
-    rl_replace_line("", 0);
-    rl_callback_handler_remove();
     printf("%s\n", number == SIGINT ? "^C" : "");
     if (number != SIGINT) {
-        editing->quit = true;
-        editing->status = number != 0 ? STATUS_SIGNAL + number : editing->status;
+        sh->quit = true;
+        sh->status = number != 0 ? STATUS_SIGNAL + number : sh->status;
     }
     signal_clear();
 }
 
 static void lines_edited(struct shell *sh)
 {
-    editing = sh;
-    rl_catch_signals = 0;
-    rl_readline_name = "zkcli";
-    completion_init(sh);
     shell_history_load();
     while (!sh->quit) {
-        char *prompt = prompt_make(sh);
-        rl_callback_handler_install(prompt, line_edited);
-        prompt_shown = true;
-        while (prompt_shown && input_wait(sh)) rl_callback_read_char();
-        if (prompt_shown) line_drop();
-        free(prompt);
+        char *line = editor_read();
+        if (line)
+            line_edited(sh, line);
+        else
+            line_drop(sh);
+        free(line);
     }
-    rl_callback_handler_remove();
-    editing = NULL;
 }
 #endif
 
@@ -164,7 +138,7 @@ void shell_lines(struct shell *sh)
         first_wait(sh);
     }
 #ifdef HAVE_LIBEDIT
-    if (sh->interactive) {
+    if (sh->interactive && editor_open(sh)) {
         lines_edited(sh);
         return;
     }
@@ -177,7 +151,7 @@ void shell_print_notice(FILE *to, const char *format, ...)
     va_list ap;
     va_start(ap, format);
 #ifdef HAVE_LIBEDIT
-    if (editing && prompt_shown) fputs("\n", to);
+    if (editor_is_reading()) fputs("\n", to);
 #endif
     fflush(stdout);
     char *text = xvasprintf(format, ap);
@@ -191,10 +165,6 @@ void shell_print_notice(FILE *to, const char *format, ...)
     free(text);
     fflush(to);
 #ifdef HAVE_LIBEDIT
-    if (!editing || !prompt_shown) return;
-    char *prompt = prompt_make(editing); /* the session's state may have changed */
-    rl_set_prompt(prompt);
-    rl_forced_update_display();
-    free(prompt);
+    if (editor_is_reading()) editor_redraw();
 #endif
 }

@@ -740,6 +740,24 @@ class AtATerminal(harness.Case):
         self.assertEqual(t.end(), 0)
 
     @edits_lines
+    def test_long_lines(self):
+        ens = self.one()
+        t = self.terminal(ens.hosts, env={"LC_ALL": "C.UTF-8"})
+        for number, value in enumerate(("x" * 1100, "x" * 6000, "a\u00fc\u65e5" * 7000)):
+            t.see(r"CONNECTED\) %d\] " % number)
+            line = "create /big%d %s \t" % (number, value)
+            for at in range(0, len(line), 200):  # the terminal has a small buffer in both directions
+                t.type(line[at:at + 200])
+                while t.read(0):
+                    pass
+            t.type("\r")
+            t.see(r"Created /big%d\n" % number)
+            self.assertEqual(zkcli(ens.hosts, "get", "/big%d" % number)[1], value + "\n")
+        t.see(r"CONNECTED\) 3\] ")
+        t.line("quit")
+        self.assertEqual(t.end(), 0)
+
+    @edits_lines
     def test_history(self):
         ens = self.one()
         t = self.terminal(ens.hosts)
