@@ -7,6 +7,7 @@
 
 #include "base/xalloc.h"
 #include "client/shell/terminal.h"
+#include "conf/conf.h"
 #include "launcher/cluster/setup/read/conf_search.h"
 #include "launcher/commands/up_private.h"
 #include "launcher/system/program.h"
@@ -33,6 +34,10 @@ static bool refuse_operand(const struct conf_search *found, const char *operand,
             "%s is %s, and no other file describes an ensemble; to run a standalone server, give `up` only its file",
             path, found->items[0].kind == FOUND_SAMPLE ? "a sample" : "standalone (it has no server.N lines)");
     member_free(&m);
+
+    struct conf conf;
+    if (conf_read(&conf, path, NULL) == 0) conf_blame_slip(conf.list_slip, f);
+    conf_free(&conf);
     return false;
 }
 

@@ -13,6 +13,7 @@
 #include "base/xalloc.h"
 #include "conf/conf.h"
 #include "conf/portability.h"
+#include "conf/slips.h"
 #include "launcher/system/limits.h"
 #include "launcher/system/secrets.h"
 #include "wire/membership.h"
@@ -330,7 +331,9 @@ static void take_line(struct twin *t, const struct original *o, size_t at, const
     if (l->unused) {
         if (*l->unused) note(t, l, "", l->unused);
     } else if (!is_plain_key(key)) {
-        note(t, l, "", NOT_PLAIN);
+        char *problem = conf_invisible_problem(key);
+        note(t, l, "", problem ? problem : NOT_PLAIN);
+        free(problem);
     } else if (i < n) {
         bool same = strcmp(rules[i].twin, l->value) == 0 || (!*rules[i].twin && is_default(key, l->value));
         if (!same) note(t, l, rules[i].twin, rules[i].reason);

@@ -14,6 +14,7 @@
 #include "base/xalloc.h"
 #include "conf/dynamic.h"
 #include "conf/portability.h"
+#include "conf/slips.h"
 #include "conf/table.h"
 #include "os/files/text.h"
 #include "wire/properties.h"
@@ -128,11 +129,69 @@ static int read_entry(struct conf_reader *r, const struct property *p)
     return 0;
 }
 
+/* Takes ownership of the warning. */
+static void warn_of_list(struct conf *c, char *warning)
+{
+    conf_warn(c, warning);
+    if (!c->list_slip) c->list_slip = warning;
+}
+
+/* Warns about an entry that has no effect because its key contains an invisible character. Returns false for any other
+ * entry. */
+static bool warn_if_hidden(struct conf_reader *r, const struct property *p)
+{
+    char *problem = conf_invisible_problem(p->key);
+    if (!problem) return false;
+
+    char *key = conf_visible_key(p), *warning = entry_text(r, p->line, *key ? key : "empty line", problem);
+    bool is_of_list = strncmp(key, "server.", strlen("server.")) == 0 || strcmp(key, "dynamicConfigFile") == 0;
+    if (is_of_list)
+        warn_of_list(r->c, warning);
+    else
+        conf_warn(r->c, warning);
+    free(key);
+    free(problem);
+    return true;
+}
+
+void conf_warn_of_repeats(struct conf *c, const char *path, const struct properties *props)
+{
+    for (const struct property *p = props->replaced; p < props->replaced + props->n_replaced; p++) {
+        if (strncmp(p->key, "server.", strlen("server.")) != 0) continue;
+        warn_of_list(c, xasprintf("%s:%d: %s: line %d has the same key, and ZooKeeper uses only the last one; give each "
+                                  "server its own id",
+                                  path, properties_find(props, p->key)->line, p->key, p->line));
+    }
+}
+
+/* Returns true if an invisible character in the value needs a warning. check_folder() reports the folders, and a password
+ * can contain any character. */
+static bool is_plain_setting(const struct property *p)
+{
+    const struct conf_option *o = conf_option_find(p->key);
+    bool is_folder = strcmp(p->key, "dataDir") == 0 || strcmp(p->key, "dataLogDir") == 0;
+    return o && o->type < CONF_UNUSED && !(o->flags & CONF_SECRET) && !is_folder;
+}
+
 static int read_entries(struct conf_reader *r, const struct properties *props)
 {
-    for (size_t i = 0; i < props->count; i++)
-        if (read_entry(r, &props->items[i]) != 0) return -1;
-    return 0;
+    int rc = 0;
+    conf_warn_of_repeats(r->c, r->from, props);
+
+    /* Lines with the same invisible indentation and a blank after it have the same key, and replace each other. */
+    for (size_t i = 0; i < props->n_replaced; i++) warn_if_hidden(r, &props->replaced[i]);
+
+    for (size_t i = 0; i < props->count && rc == 0; i++) {
+        const struct property *p = &props->items[i];
+        if (warn_if_hidden(r, p)) continue;
+
+        rc = read_entry(r, p);
+        char *problem = conf_invisible_problem(p->value);
+        if (problem && rc != 0) fail(r, p->line, p->key, "%s", problem);
+        if (problem && rc == 0 && is_plain_setting(p)) warn(r, p->line, p->key, problem);
+        free(problem);
+    }
+    return rc;
 }
 
 /* --- the text for display --- */
@@ -203,9 +262,25 @@ static int check_timeouts(struct conf_reader *r)
                 c->core.min_session_ms, c->core.max_session_ms);
 }
 
+/* Fails if one of the entries would have this key without its invisible characters. */
+static int check_not_hidden(struct conf_reader *r, const char *key, const struct property *entries, size_t n)
+{
+    int rc = 0;
+    for (size_t i = 0; i < n && rc == 0; i++) {
+        char *problem = conf_invisible_problem(entries[i].key), *visible = conf_visible_key(&entries[i]);
+        if (problem && strcmp(visible, key) == 0) rc = fail(r, entries[i].line, key, "%s", problem);
+        free(visible);
+        free(problem);
+    }
+    return rc;
+}
+
 /* Writes an error about a required key. If the file has a similar key that is unknown, the error is about that line. */
 static int missing(struct conf_reader *r, const char *key, const char *remedy)
 {
+    if (check_not_hidden(r, key, r->props->items, r->props->count) != 0) return -1;
+    if (check_not_hidden(r, key, r->props->replaced, r->props->n_replaced) != 0) return -1;
+
     for (size_t i = 0; i < r->props->count; i++) {
         const struct property *p = &r->props->items[i];
         const char *similar = !conf_option_find(p->key) ? conf_similar_key(p->key) : NULL;
@@ -348,7 +423,6 @@ static const char *path_mistake(const char *path)
     if (*path == '~') return "~ is not expanded to the home folder";
     if (*path == '$') return "variables are not expanded here";
     if (*path == '"' || *path == '\'') return "quotes are not removed from the value";
-    if (strstr(path, " #")) return "a comment must be on its own line";
     if (len > 2 && isalpha((unsigned char)path[0]) && path[1] == ':') return "this is a Windows path";
     return NULL;
 }
@@ -356,15 +430,20 @@ static const char *path_mistake(const char *path)
 /* The server creates a folder with exactly this name. */
 static void check_folder(struct conf_reader *r, const char *key, const char *path)
 {
-    const char *mistake = path_mistake(path);
+    char *slip = conf_path_slip(path);
+    const char *mistake = path_mistake(path) ? path_mistake(path) : slip;
     char *here = mistake ? getcwd(NULL, 0) : NULL;
-    if (!here) return;
+    if (!here) {
+        free(slip);
+        return;
+    }
     const char *above = *path != '/' ? here : "", *slash = *path != '/' ? "/" : "";
     char *text =
         xasprintf("%s, so the server uses the folder %s%s%s; write a plain absolute path", mistake, above, slash, path);
     warn(r, line_of(r, key), key, text);
     free(text);
     free(here);
+    free(slip);
 }
 
 static void check_max_buffer(struct conf_reader *r)

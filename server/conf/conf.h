@@ -144,6 +144,9 @@ struct conf {
     char *text;                                      /* the content of the file, with secrets masked */
     char **warnings; /* ignored settings and their places, one line each, without a newline */
     char **notes;    /* like warnings, but of no interest to most users */
+    /* The first of the warnings about a line that is missing from the list of servers, because its key is repeated or
+     * contains an invisible character; or NULL. */
+    const char *list_slip;
     struct conf_difference differences[CONF_DIFFERENCES_MOST];
     size_t n_warnings, n_notes, n_differences;
 };

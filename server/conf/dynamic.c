@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
+#include "conf/slips.h"
 #include "os/files/text.h"
 #include "wire/properties.h"
 
@@ -39,6 +40,9 @@ int conf_dynamic_read(struct conf *c, char **why)
     for (size_t i = 0; rc == 0 && bad == 0 && i < props.count; i++) {
         const struct property *p = &props.items[i];
         rc = conf_member_add(c, p->key, p->value, p->line, why);
+        char *problem = rc != 0 ? conf_invisible_problem(rc == 1 ? p->key : p->value) : NULL;
+        if (problem) rc = fail_with(why, "%s:%d: %s", c->dynamic_file, p->line, problem);
+        free(problem);
         if (rc != 1) continue;
         rc = fail_with(why, "%s:%d: %s: %s", c->dynamic_file, p->line, p->key,
                        strcmp(p->key, "version") == 0
@@ -50,6 +54,7 @@ int conf_dynamic_read(struct conf *c, char **why)
                        c->dynamic_file, bad);
     if (rc == 0 && c->membership.n_servers == 0)
         rc = fail_with(why, "%s: no server is listed; add server.1=host:2888:3888;2181", c->dynamic_file);
+    conf_warn_of_repeats(c, c->dynamic_file, &props);
     c->membership.version = version_of(c->dynamic_file);
     properties_free(&props);
     text_free(&text);

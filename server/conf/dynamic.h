@@ -4,9 +4,12 @@
 #define SERVER_CONF_DYNAMIC_H
 
 #include "conf/conf.h"
+#include "wire/properties.h"
 
 /* Adds a line server.N, group.N or weight.N. Returns 0, 1 if the key is none of these, or -1 with one line in *why. */
 int conf_member_add(struct conf *c, const char *key, const char *value, int line, char **why);
+/* Warns about each line server.N of a file that a later line replaces. */
+void conf_warn_of_repeats(struct conf *c, const char *path, const struct properties *props);
 
 /* Reads c->dynamic_file. Its name ends with the version of the list. Returns 0, or -1 with one line in *why. */
 int conf_dynamic_read(struct conf *c, char **why);

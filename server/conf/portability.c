@@ -120,8 +120,28 @@ static const struct {
     {"metricsProvider.className", has_text, "set a value, or remove this line"},
 };
 
+/* Apache splits the whitelist only at commas, and zkserver also at blanks. Source: FourLetterCommands.java. */
+static bool has_inner_blank(const char *whitelist)
+{
+    static const char with_blank[] = "telnet close"; /* the only command whose name has one */
+    for (const char *item = whitelist; *item;) {
+        item += strspn(item, ", \t");
+        size_t len = strcspn(item, ",");
+        while (len > 0 && strchr(" \t", item[len - 1])) len--;
+
+        const bool is_command = len == strlen(with_blank) && strncmp(item, with_blank, len) == 0;
+        if (!is_command && strcspn(item, ", \t") < len) return true;
+        item += len;
+    }
+    return false;
+}
+
 char *conf_rejected_by_apache(const char *key, const char *value)
 {
+    if (strcmp(key, "4lw.commands.whitelist") == 0 && has_inner_blank(value))
+        return xstrdup("applied here, but Apache ZooKeeper ignores words that are not separated by commas; use commas, "
+                       "and put a comment on its own line");
+
     for (size_t i = 0; i < sizeof parsed / sizeof *parsed; i++)
         if (strcmp(key, parsed[i].key) == 0 && !parsed[i].is_valid(value))
             return xasprintf("Apache ZooKeeper does not start with this value; %s", parsed[i].remedy);

@@ -29,7 +29,7 @@ const char *conf_apache_default(const char *plain_key);
 bool conf_same_value(const char *plain_key, const char *a, const char *b);
 
 /* Returns a sentence like that of conf_ignored_by_apache() if Apache ZooKeeper does not start with this line, although
- * zkserver ignores it. */
+ * zkserver ignores it, or if Apache ZooKeeper ignores a part of the value. */
 char *conf_rejected_by_apache(const char *key, const char *value);
 
 #endif

@@ -161,6 +161,65 @@ static char *ensemble_names(const struct original *o)
     return bytes_text(&b);
 }
 
+/* Returns true if a line of `a` has the same address in `b`, or if its host is the service of `b`. */
+static bool overlaps(const struct original_conf *a, const struct original_conf *b)
+{
+    for (const struct original_line *l = a->lines; l < a->lines + a->n; l++) {
+        const size_t len = strncmp(l->key, "server.", 7) == 0 ? address_length(l->value) : 0;
+        if (!len) continue;
+
+        const struct original_line *other = original_line_of(b, l->key);
+        if (other && address_length(other->value) == len && strncmp(l->value, other->value, len) == 0) return true;
+
+        const size_t host = strcspn(l->value, ":");
+        if (b->owner && strlen(b->owner) == host && strncmp(l->value, b->owner, host) == 0) return true;
+    }
+    return false;
+}
+
+/* Returns a server line of `a` that `b` lacks or has with another address, or NULL. */
+static const struct original_line *find_deviation(const struct original_conf *a, const struct original_conf *b)
+{
+    for (const struct original_line *l = a->lines; l < a->lines + a->n; l++) {
+        if (strncmp(l->key, "server.", 7) != 0) continue;
+        const struct original_line *other = original_line_of(b, l->key);
+        if (!other) return l;
+
+        const size_t len = address_length(l->value), others_len = address_length(other->value);
+        if (len && others_len && (len != others_len || strncmp(l->value, other->value, len) != 0)) return l;
+    }
+    return NULL;
+}
+
+/* Fails if a service that is not kept has servers in common with `first`, so that one of their lists has a slip. */
+static void refuse_slip(const struct original *o, size_t first, const bool *kept, const char *names, char **why)
+{
+    /* Two lists with a wrong host may have no address in common, but each shares one with a third list. */
+    size_t second = first + 1;
+    while (second < o->n && !kept[second]) second++;
+
+    for (size_t i = 0; i < o->n && !*why; i++) {
+        const struct original_conf *a = &o->confs[first], *b = &o->confs[i];
+        if (kept[i] || !original_lists_servers(a) || !original_lists_servers(b)) continue;
+        bool is_related = overlaps(a, b) || overlaps(b, a) || (second < o->n && overlaps(&o->confs[second], b));
+        if (!is_related) continue;
+
+        if (!find_deviation(a, b)) {
+            a = b;
+            b = &o->confs[first];
+        }
+        const struct original_line *line = find_deviation(a, b);
+        if (!line) continue;
+
+        const struct original_line *other = original_line_of(b, line->key);
+        fail_with(why,
+                  "the lists of servers of %s and %s differ: %s is %s in %s, but %s in %s; use the same list in all "
+                  "services, or choose one list with --service NAME: %s",
+                  a->owner, b->owner, line->key, line->value, line->place, other ? other->value : "missing",
+                  other ? other->place : b->owner, names);
+    }
+}
+
 static bool keep_ensemble(const struct original *o, const char *service, bool *kept, char **why)
 {
     size_t first = 0, others = 0, namesakes = 0;
@@ -178,6 +237,8 @@ static bool keep_ensemble(const struct original *o, const char *service, bool *k
         fail_with(why, "several ensembles have the name %s; give only one of their files to --like",
                   o->confs[first].owner);
     else if (others && !service)
+        refuse_slip(o, first, kept, names, why);
+    if (!*why && others && !service)
         fail_with(why, "there are several ensembles or standalone servers; choose one with --service NAME: %s", names);
     free(names);
     return !*why;

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
+#include "conf/slips.h"
 #include "launcher/cluster/setup/conf_text.h"
 #include "launcher/cluster/setup/read/conf_search.h"
 #include "launcher/twin/bash/bash.h"
@@ -139,6 +140,10 @@ static bool read_conf(struct original *o, const char *path, const char *name, ch
     if (!original_put_file(o, c, path, name, why)) return false;
     if (!is_server(c)) {
         *why = xasprintf("%s is not a zoo.cfg: it contains no dataDir, clientPort or server.N line", name);
+        char *problem = NULL;
+        for (size_t i = 0; i < c->n && !problem; i++)
+            if ((problem = conf_invisible_problem(c->lines[i].key))) fail_with(why, "%s: %s", c->lines[i].place, problem);
+        free(problem);
         return false;
     }
     if (file_is_stream(path)) return true;

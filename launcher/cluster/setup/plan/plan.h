@@ -111,7 +111,7 @@ bool plan_check_own_folders(const struct member *m, const struct disk *d, const 
                             const struct disk *others, struct failure *f);
 /* Fails if the member's data have moved away with their project. */
 bool plan_check_moved(const struct member *m, const struct disk *d, struct failure *f);
-/* Fails if the dataDir belongs to another server or to the other engine. */
+/* Fails if the dataDir belongs to another server or to the other engine, or if a remark has changed its name. */
 bool plan_check_disk(const struct member *m, const struct disk *d, struct failure *f);
 
 /* --- the origin of their data (import.c, handover.c) --- */

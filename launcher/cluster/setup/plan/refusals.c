@@ -3,8 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "conf/slips.h"
 #include "launcher/cluster/network/dial.h"
 #include "launcher/cluster/setup/plan/plan.h"
+#include "launcher/cluster/setup/read/conf_search.h"
 #include "os/names/address.h"
 
 /* --- the user's configurations must describe one ensemble --- */
@@ -125,7 +127,7 @@ static bool check_lists(const struct site *s, int last, struct failure *f)
     return check_ids(s, usual, f);
 }
 
-bool plan_check_ensemble(const struct site *s, size_t n, struct failure *f)
+static bool check_ensemble(const struct site *s, size_t n, struct failure *f)
 {
     int first = site_first_users(s), lowest = site_id(s, 0), last = site_id(s, n - 1);
     if (first == NO_SERVER) return true;
@@ -150,6 +152,11 @@ bool plan_check_ensemble(const struct site *s, size_t n, struct failure *f)
     int second = site_id(s, 1);
     bool lists_them = s->listed == n || (second < SERVER_IDS && s->lists[second].n_servers == n);
     return !lists_them || check_lists(s, last, f);
+}
+
+bool plan_check_ensemble(const struct site *s, size_t n, struct failure *f)
+{
+    return check_ensemble(s, n, f) || conf_blame_slip(s->list_slip, f);
 }
 
 /* --- each server needs its own ports and folders --- */
@@ -265,6 +272,16 @@ bool plan_check_disk(const struct member *m, const struct disk *d, struct failur
                            "this format; use --engine apache or another dataDir, or move the data away. To keep the "
                            "data, import it for each server: %s",
                            m->data_dir, m->id, d->import_command);
+
+    if (d->intended_dir) {
+        char *slip = conf_path_slip(m->data_dir);
+        failure_set(f, EXIT_FAILED,
+                    "%s: dataDir: %s, so the server would use the new folder '%s', although its myid is in %s; write "
+                    "only the path",
+                    member_source(m), slip, m->data_dir, d->intended_dir);
+        free(slip);
+        return false;
+    }
 
     switch (d->myid) {
     case MYID_UNREADABLE: return failure_set(f, EXIT_FAILED, "%s", d->myid_error);

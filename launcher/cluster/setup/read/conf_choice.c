@@ -153,6 +153,12 @@ static bool check_all_valid(const struct conf_search *found, int id, struct fail
     return failure_set(f, EXIT_FAILED, "%s", best->problem);
 }
 
+bool conf_blame_slip(const char *slip, struct failure *f)
+{
+    if (slip) fail_with(&f->text, "%s. With that line, `up` fails: %s", slip, f->text);
+    return false;
+}
+
 /* --- ids --- */
 
 /* Returns NO_SERVER if the file is missing or invalid. The plan reports an invalid one. */
@@ -236,10 +242,12 @@ static bool refuse_missing(const struct conf_choice *w, const struct conf *conf,
         if (file->kind != FOUND_STANDALONE || conf_last_number(file->path) != id) continue;
 
         struct conf other;
-        if (conf_read(&other, file->path, &f->text) == 0)
+        if (conf_read(&other, file->path, &f->text) == 0) {
             failure_set(f, EXIT_FAILED,
                         "%s lists server.%d, but no file describes that server: %s has no server.N lines", conf->path,
                         id, file->path);
+            conf_blame_slip(other.list_slip, f);
+        }
         conf_free(&other);
         return false;
     }
@@ -302,6 +310,15 @@ static bool choose_ids(struct conf_choice *w, struct failure *f)
         n++;
     }
 
+    /* A server that a slip has removed from the list must not pass for a spare file. */
+    for (const struct member_file *file = w->files; file < w->files + w->n; file++) {
+        long id = read_myid(w->cluster, file);
+        if (id < 0) id = conf_last_number(file->conf.path);
+        bool is_unlisted = file->id == NO_SERVER && id >= 0 && !membership_find(&file->conf.membership, id);
+        if (is_unlisted && file->conf.list_slip)
+            return failure_set(f, EXIT_FAILED, "%s has no line server.%ld for its own server", file->conf.list, id);
+    }
+
     if (n > MEMBERS_MOST)
         return failure_set(f, EXIT_FAILED, "%zu servers are too many; the limit is %d", n, MEMBERS_MOST);
     int lowest = first->membership.n_servers ? (int)first->membership.servers[0].sid : 1;
@@ -340,7 +357,9 @@ bool conf_choose(struct conf_files *files, struct conf_search *found, const stru
     struct conf_choice w = {.cluster = c, .found = found, .files = xcalloc(found->n, sizeof *w.files)};
     read_files(&w);
     bool ok = w.n ? choose_ids(&w, f) : check_all_valid(found, 1, f);
-    if (ok) ok = check_folders(&w, f);
+    const char *slip = NULL;
+    for (size_t i = 0; i < w.n && !slip; i++) slip = w.files[i].conf.list_slip;
+    ok = ok ? check_folders(&w, f) : conf_blame_slip(slip, f);
 
     *files = (struct conf_files){0};
     for (int id = 0; ok && id < SERVER_IDS; id++) {

@@ -56,6 +56,10 @@ long conf_last_number(const char *text);
  * conf_files_free() in both cases. */
 bool conf_choose(struct conf_files *files, struct conf_search *found, const struct cluster *c, struct failure *f);
 
+/* Puts a conf.list_slip, which may be NULL, before the text of a failure, because it is the probable cause. Returns
+ * false. */
+bool conf_blame_slip(const char *slip, struct failure *f);
+
 /* --- the folder in which the owner starts a server (working_folder.c) ---
  *
  * No file states this folder, but the relative paths of the configuration lead to existing files only from there. */

@@ -20,6 +20,7 @@ struct site {
     struct member own[SERVER_IDS];       /* by id: the configuration in `paths` */
     struct member copies[SERVER_IDS];    /* by id: the configuration in COPIED_CONFS */
     struct membership lists[SERVER_IDS]; /* by id: the servers that `own` lists */
+    char *list_slip;                     /* the first conf.list_slip of `own`, or NULL */
     bool has_copies;                     /* the folder COPIED_CONFS exists */
     size_t listed;          /* number of servers in the list of the first file, at least 1; 0 if it cannot be read */
     struct membership list; /* the newest list that the servers have written; version 0 if there is none */
@@ -62,6 +63,7 @@ struct disk {
     struct disk_folder data, log;
     bool has_own, has_apache; /* data of zkserver, and of Apache ZooKeeper, where that engine expects them */
     enum myid_state myid;
+    char *intended_dir;   /* the dataDir without its remark, if only that folder has a myid; else NULL */
     char *myid_error;     /* for MYID_UNREADABLE */
     char *import_command; /* converts Apache's data in place; NULL without such data */
 

@@ -34,6 +34,7 @@ static void read_conf(struct site *s, struct member *to, const char *cfg, int id
         if (to == &s->own[site_id(s, 0)]) s->listed = conf.membership.n_servers ? conf.membership.n_servers : 1;
         member_take(to, &conf, id, &place, &f);
         if (to == &s->own[id]) copy_list(&s->lists[id], &conf.membership);
+        if (to == &s->own[id] && conf.list_slip && !s->list_slip) s->list_slip = xstrdup(conf.list_slip);
         take_newer(s, &conf);
     }
     to->id = id;
@@ -114,6 +115,7 @@ void site_free(struct site *s)
     conf_files_free(&s->files);
     free(s->name);
     free(s->client_host);
+    free(s->list_slip);
     for (int id = 0; id < SERVER_IDS; id++) {
         free(s->paths[id]);
         member_free(&s->own[id]);

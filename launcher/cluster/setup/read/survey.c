@@ -7,6 +7,7 @@
 
 #include "base/xalloc.h"
 #include "conf/conf.h"
+#include "conf/slips.h"
 #include "launcher/cluster/setup/read/read.h"
 #include "launcher/cluster/setup/records/made.h"
 #include "launcher/cluster/setup/records/start_record.h"
@@ -193,6 +194,21 @@ static void read_myid(struct disk *d, const char *data_dir, int id)
     free(path);
 }
 
+/* Returns disk.intended_dir for a member whose dataDir has no myid. */
+static char *find_intended_dir(const struct member *m)
+{
+    char *intended = conf_intended_path(m->data_dir);
+    if (!intended) return NULL;
+
+    char *folder = member_path(m, intended), *myid = xasprintf("%s/myid", folder);
+    bool has_myid = access(myid, F_OK) == 0;
+    free(myid);
+    free(folder);
+    if (has_myid) return intended;
+    free(intended);
+    return NULL;
+}
+
 static char *import_command(const struct member *m)
 {
     char *base = member_path(m, "."), *folder = path_real(base), *program = program_call("zkserver");
@@ -222,6 +238,7 @@ struct disk disk_read(const struct member *m)
     d.has_apache = store_has_apache(data, log);
     if (d.has_apache) d.import_command = import_command(m);
     read_myid(&d, data, m->id);
+    if (d.myid == MYID_MISSING && !disk_has_data(&d)) d.intended_dir = find_intended_dir(m);
 
     free(data);
     free(log);
@@ -234,6 +251,7 @@ void disk_free(struct disk *d)
     free(d->data.moved_to);
     free(d->log.name);
     free(d->log.moved_to);
+    free(d->intended_dir);
     free(d->myid_error);
     free(d->import_command);
     free(d->problem);
