@@ -10,7 +10,7 @@ import subprocess
 import harness
 import launcher_case
 import ownership_case
-from ensemble import wait_for
+from ensemble import ports, wait_for
 from everyday_case import read
 from zkserver_case import alive, zkserver
 
@@ -26,6 +26,26 @@ class Down(launcher_case.Case):
         self.assertEqual([pid for pid in pids if alive(pid)], [])
         self.ok(folder, "up")
         self.assertEqual(self.ok(folder, "cli", "get", "/paid"), "100\n")
+
+    def test_clean_warns_if_it_keeps_data(self):
+        folder = self.cluster()
+        os.mkdir(folder + "/confs")
+        pathlib.Path(folder, "confs/zoo1.cfg").write_text("dataDir=data/zoo1\nclientPort=%d\nadmin.enableServer=false\n" % ports.take())
+        self.ok(folder, "up")
+        self.ok(folder, "down")
+        copy = shutil.copytree(folder, folder + "-copy", symlinks=True)
+        status, _, err = self.pc(copy, "down", "--clean")
+        self.assertEqual((status, "warning: --clean" in err), (0, True), err)
+        self.assertEqual(self.pc(folder, "down", "--clean")[::2], (0, ""))
+
+    def test_the_next_up_warns_if_it_moves_a_client_port(self):
+        folder = self.up(1)
+        port = self.status(folder)["connect"].rpartition(":")[2]
+        self.keep_ports(folder)
+        self.ok(folder, "down")
+        with socket.create_server(("127.0.0.1", int(port))):
+            err = self.pc(folder, "up")[2]
+        self.assertRegex(err, r"warning: .*zoo1.* %s to %s" % (port, self.status(folder)["connect"].rpartition(":")[2]))
 
     def test_down_leaves_nothing_running(self):
         folder = self.up(3)

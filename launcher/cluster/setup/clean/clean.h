@@ -18,6 +18,7 @@ struct clean_report {
     json_t *kept;           /* the configurations, data and other files that remain */
     json_t *notes;          /* sentences for the user */
     struct advice *removal; /* the command that deletes the kept data that a later `up` would serve */
+    bool *keeps_data;       /* becomes true if a log or a snapshot of a server remains */
 };
 
 /* Deletes the files that the launcher has recorded as its own, and nothing else. Fails if a supervisor has started in

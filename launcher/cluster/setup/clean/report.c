@@ -195,6 +195,7 @@ static void list_kept(const struct cleaning *w, const struct clean_report *repor
         }
     }
 
+    if (report->keeps_data) *report->keeps_data = keeps_data;
     if (keeps_data)
         add_once(report->notes, "data are kept unless pseudo-cluster can prove that it created them: their folder or "
                                 "myid is yours, was replaced or copied, or is outside the cluster's folder");

@@ -113,6 +113,9 @@ bool reserve_ports(struct cluster *c, const struct plan *p, struct ports *ports,
         return failure_advise(f, advice_new("ip", "link set lo up"));
     }
 
+    uint16_t planned[MEMBERS_MOST] = {0};
+    for (size_t i = p->first; i < c->n; i++) planned[i] = c->members[i].client_port;
+
     /* The planned ports come first, so that no member gets one of them as a free port. */
     for (struct member *m = c->members + p->first; m < c->members + c->n; m++) {
         int before = ports->count;
@@ -138,6 +141,14 @@ bool reserve_ports(struct cluster *c, const struct plan *p, struct ports *ports,
         failure_clear(f);
         c->common_port = first->client_port = 0;
         if (!reserve_free(ports, first, f)) return false;
+    }
+
+    for (size_t i = p->first; i < c->n; i++) {
+        const struct member *m = &c->members[i];
+        if (!planned[i] || planned[i] == m->client_port) continue;
+        cluster_add_notice(c, xasprintf("warning: the client port of zoo%d has changed from %u to %u, because a port of "
+                                        "its last start is in use; give your clients the new connect string",
+                                        m->id, planned[i], m->client_port));
     }
     return true;
 }
