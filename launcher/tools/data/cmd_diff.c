@@ -18,6 +18,8 @@
 struct lag {
     const char *name;           /* NULL: both have the same transactions */
     int64_t count, first, last; /* number and range of the missing transactions */
+    int64_t later_epoch;        /* it has begun this epoch without them, so it will never receive them; else 0 */
+    bool is_leader;             /* only with later_epoch */
 };
 
 enum { EXIT_EQUAL = EXIT_DONE, EXIT_DIFFERS = EXIT_FAILED };
@@ -118,6 +120,12 @@ static int go_back(struct side *sides, const struct source *const *from, struct 
     if (disk_is_known(&other) && reached < newest) {
         lag->name = sides[!ahead].name;
         if (disk_records(disk, reached, newest, count_record, lag, why) != DISK_OK) return EXIT_FAILED;
+
+        /* The histories have diverged, so an earlier state would hide the difference. */
+        if (lag->count && other.extent.current_epoch > zxid_epoch(lag->last)) {
+            lag->later_epoch = other.extent.current_epoch;
+            return 0;
+        }
     }
     state_free(&sides[ahead].state);
     return state_read(&sides[ahead].state, from[ahead], both, why);
@@ -163,8 +171,16 @@ struct diff_lag {
 
 static json_t *lag_json(const struct lag *lag)
 {
-    if (!lag->name) return json_null();
+    if (!lag->name || lag->later_epoch) return json_null();
     return OBJECT(diff_lag, (server, lag->name), (transactions, lag->count), (first, lag->first), (last, lag->last));
+}
+
+static void put_diverged(struct bytes *out, const struct side *sides, const struct lag *lag)
+{
+    const char *other = sides[lag->name == sides[0].name].name;
+    bytes_printf(out, "%s has %" PRId64 " transaction%s that %s%s lacks; %s has begun epoch %" PRId64 " without %s\n",
+                 other, lag->count, plural(lag->count), lag->is_leader ? "the leader " : "", lag->name, lag->name,
+                 lag->later_epoch, lag->count == 1 ? "it" : "them");
 }
 
 static void put_lag(struct bytes *out, const struct lag *lag)
@@ -202,7 +218,10 @@ static int show(const struct globals *g, const struct side *sides, const struct 
     } else {
         struct bytes out = {0};
         for (int i = 0; i < 2 && !(equal && is_one_of_many); i++) put_side(&out, &sides[i]);
-        put_lag(&out, lag);
+        if (lag->later_epoch)
+            put_diverged(&out, sides, lag);
+        else
+            put_lag(&out, lag);
         differences_put(&out, all, sides[0].name, sides[1].name);
         if (settled)
             bytes_printf(&out, "%zu znode%s differed at first, but matched when read again\n", settled,
@@ -244,7 +263,8 @@ static int require_data(const struct side *sides, const struct lag *lag, char **
 }
 
 /* Compares two sources, and prints the result or the failure. Returns an exit code. */
-static int compare(const struct globals *g, const struct source *const *from, bool is_one_of_many)
+static int compare(const struct globals *g, const struct sources *all, const struct source *const *from,
+                   bool is_one_of_many)
 {
     for (int i = 0; i < 2; i++)
         if (from[i]->host && (given.common || given.newest))
@@ -255,6 +275,8 @@ static int compare(const struct globals *g, const struct source *const *from, bo
     struct lag lag = {0};
     bool files = !from[0]->host && !from[1]->host;
     int exit = read_both(sides, from, given.at, files && !given.newest ? &lag : NULL, &why);
+    const struct source *leader = lag.later_epoch && all->n ? sources_leader(all) : NULL;
+    lag.is_leader = leader && leader->name == lag.name;
     if (!exit && is_one_of_many) exit = require_data(sides, &lag, &why);
     if (exit && is_one_of_many) fail_with(&why, "cannot compare %s with %s: %s", from[1]->name, from[0]->name, why);
     exit = exit ? talk_fail(exit == EXIT_USAGE ? exit : EXIT_REFUSED, why) : show(g, sides, &lag, is_one_of_many);
@@ -286,7 +308,7 @@ static int compare_all(const struct globals *g, const struct selection *chosen)
     for (const struct source *other = all->list; other < all->list + all->n; other++) {
         if (other == reference) continue;
         const struct source *const pair[] = {reference, other};
-        const int exit = compare(g, pair, true);
+        const int exit = compare(g, all, pair, true);
         differs |= exit == EXIT_DIFFERS;
         has_failed |= exit != EXIT_DIFFERS && exit != EXIT_EQUAL;
     }
@@ -312,7 +334,7 @@ static int run_diff(const struct command *self, struct globals *g, int argc, cha
     if (exit)
         exit = talk_fail(exit == EXIT_USAGE ? exit : EXIT_REFUSED, why);
     else
-        exit = is_all ? compare_all(g, &chosen) : compare(g, chosen.from, false);
+        exit = is_all ? compare_all(g, &chosen) : compare(g, &chosen.sources, chosen.from, false);
     selection_close(&chosen);
     return exit;
 }

@@ -3,10 +3,12 @@ import contextlib
 import pathlib
 import shutil
 import sqlite3
+import subprocess
 
 import advice
 import data_case
 import harness
+from ensemble import program, wait_for
 
 
 class Case(data_case.Case):
@@ -155,6 +157,19 @@ class DiffAll(Case):
         self.assertIn("zoo1 is behind", self.ok(self.c, "diff", "all"))
         self.do("down")
         self.assertEqual(self.compared("--newest", code=1), [("zoo2", "zoo1", False), ("zoo2", "zoo3", True)])
+
+    def test_the_leader_is_not_behind_a_write_that_will_be_discarded(self):
+        self.after("up 3 --set localSessionsEnabled=true", "cli create /a", "pause 1,2")
+        with subprocess.Popen([program("zkcli"), "-server", self.servers(self.c)["zoo3"]["client"], "create", "/paid"], stderr=subprocess.DEVNULL) as client:
+            wait_for("the proposal", lambda: "/paid" in self.ok(self.c, "log", "--server", "3"))
+            client.kill()
+        self.do("kill all", "start 1,2")
+
+        for operands in ("leader", "3"), ("3", "leader"):
+            [result] = self.objects(self.c, "diff", *operands, code=1)
+            self.assertEqual((result["behind"], [znode["only"] for znode in result["znodes"] if znode["path"] == "/paid"]), (None, ["zoo3"]))
+        self.assertRegex(self.pc(self.c, "diff", "all")[1], r"zoo3 has 1 .* leader zoo[12] lacks")
+        self.do("start 3", "diff all")
 
     def test_a_server_without_data_is_not_equal(self):
         self.after("up 3", "cli create /a", "down")
