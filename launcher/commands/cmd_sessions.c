@@ -370,7 +370,6 @@ static void print_answers(const struct globals *g, const struct answers *a)
 static int list_sessions(const struct globals *g, struct cluster_handle *ensemble)
 {
     struct answers a;
-    ensemble->cluster.only_displays = !needs_all && !lists_disconnected;
     answers_read(&a, ensemble);
     if (needs_all || lists_disconnected) await_complete(&a, ensemble);
     service_sessions_find(&service_names, &a.sessions, &a.counts);

@@ -10,6 +10,7 @@ import signal
 import struct
 import subprocess
 import sys
+from concurrent.futures import ThreadPoolExecutor
 
 import harness
 import launcher_case
@@ -233,6 +234,18 @@ class Frozen(Case):
     def test_timeline_shows_the_service_of_a_frozen_keeper(self) -> None:
         self.freeze(self.done(self.at, "spawn", "a", "--", *sample("a"))["service"]["keeper"])
         self.assertIn(recorded.block_of("a"), self.do("timeline --brief"))
+
+    @harness.slow
+    def test_sessions_waits_for_a_server_that_stalls_longer_than_a_status(self) -> None:
+        self.do("spawn a --", *sample("a"))
+        pid = self.done(self.at, "status")["servers"][0]["pid"]
+        self.freeze(pid)
+        with ThreadPoolExecutor() as pool:
+            listing = pool.submit(self.objects, self.at, "sessions")
+            for _ in range(2):  # each one waits for the server for a second
+                self.assertEqual(self.done(self.at, "status")["servers"][0]["state"], "silent")
+            os.kill(pid, signal.SIGCONT)
+            self.assertEqual([session["service"] for session in listing.result()], ["a"])
 
     @harness.slow
     def test_sessions_fails_beside_a_frozen_server(self) -> None:
