@@ -17,6 +17,7 @@
 #include "launcher/protocol/fields.h"
 #include "launcher/supervisor/boot.h"
 #include "launcher/system/plain_path.h"
+#include "launcher/terminal/progress.h"
 #include "launcher/terminal/talk.h"
 #include "os/files/remedy.h"
 
@@ -47,8 +48,13 @@ int cluster_handle_start(struct cluster_handle *e, const struct globals *g, cons
     char *why = NULL;
     json_t *end = NULL;
     *e = (struct cluster_handle){.link = HANDLE_OWNED};
-    if (locate_temporary(e, g, o->default_tmp ? o->default_tmp : "/tmp", &why) != 0)
+
+    /* A signal would leave the new folder behind until its supervisor exists, which deletes it after our exit. */
+    interrupt_defer();
+    if (locate_temporary(e, g, o->default_tmp ? o->default_tmp : "/tmp", &why) != 0) {
+        interrupt_deliver();
         return talk_fail(EXIT_NO_ENSEMBLE, why);
+    }
     e->cluster.tick_ms = o->tick_ms;
     e->cluster.topology = o->topology;
     const struct boot boot = {
@@ -57,6 +63,7 @@ int cluster_handle_start(struct cluster_handle *e, const struct globals *g, cons
         remove_tree(e->cluster.dir);
         if (e->owner_fd >= 0) close(e->owner_fd);
         cluster_free(&e->cluster);
+        interrupt_deliver();
         return EXIT_NO_ENSEMBLE;
     }
     e->connect = xstrdup(cluster_status_in(end).connect);

@@ -193,6 +193,26 @@ static void set(void (*handler)(int))
     set_one(SIGTERM, &a);
 }
 
+static sigset_t mask_before_deferral;
+static bool is_deferring;
+
+void interrupt_defer(void)
+{
+    sigset_t deferred;
+    sigemptyset(&deferred);
+    sigaddset(&deferred, SIGINT);
+    sigaddset(&deferred, SIGTERM);
+    sigaddset(&deferred, SIGHUP);
+    sigprocmask(SIG_BLOCK, &deferred, &mask_before_deferral);
+    is_deferring = true;
+}
+
+void interrupt_deliver(void)
+{
+    if (is_deferring) sigprocmask(SIG_SETMASK, &mask_before_deferral, NULL);
+    is_deferring = false;
+}
+
 void interrupt_report(char *words)
 {
     set(SIG_DFL);
@@ -200,6 +220,7 @@ void interrupt_report(char *words)
     free(words);
     raises = true;
     set(hear);
+    interrupt_deliver();
 }
 
 void interrupt_replace(const char *words)

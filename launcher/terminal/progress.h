@@ -30,6 +30,9 @@ void interrupt_print(const char *words);
  * script. For a command that waits while another process does the work. Takes ownership of words. An ignored signal
  * stays ignored. */
 void interrupt_report(char *words);
+/* Blocks SIGINT, SIGTERM and SIGHUP until the next call of interrupt_report() or interrupt_deliver(). */
+void interrupt_defer(void);
+void interrupt_deliver(void);
 /* Replaces the words of interrupt_report() by a constant text. NULL restores them. */
 void interrupt_replace(const char *words);
 /* Makes the first Ctrl-C only set interrupted(), so that the operation can end cleanly. The second one ends the

@@ -17,6 +17,7 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/cluster.h"
 #include "launcher/system/spawn.h"
+#include "launcher/terminal/progress.h"
 #include "os/files/text.h"
 #include "os/process/child.h"
 #include "os/process/home.h"
@@ -185,6 +186,7 @@ static int run_maven(const char *version, const char *folder, char **why)
 {
     char *lib = xasprintf("-DoutputDirectory=%s/lib", folder), *which = xasprintf("-Dzookeeper.version=%s", version);
     char *argv[] = {"mvn", "-B", COPY, which, lib, NULL};
+    interrupt_deliver(); /* a download is too long to defer a signal */
     pid_t pid = spawn(&(struct spawn){.argv = argv, .dir = folder, .log = "maven.log"}, why);
     void (*former)(int) = signal(SIGINT, SIG_IGN);
     int status = child_wait(pid);

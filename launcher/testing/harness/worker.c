@@ -44,10 +44,12 @@ static void run_and_exit(const void *arg)
     if (spec->shared_fd) fcntl(WORKER_SHARED_FD, F_SETFD, FD_CLOEXEC);
     platform_close_from(WORKER_SHARED_FD + (spec->shared_fd != 0));
 
-    /* spawn() has blocked all signals for an exec that does not follow. */
-    sigset_t none;
-    sigemptyset(&none);
-    sigprocmask(SIG_SETMASK, &none, NULL);
+    /* spawn() has blocked all signals for an exec that does not follow. SIGTTOU stays blocked: a worker is not in
+     * the terminal's foreground, so `stty tostop` would stop it at its first message. */
+    sigset_t blocked;
+    sigemptyset(&blocked);
+    sigaddset(&blocked, SIGTTOU);
+    sigprocmask(SIG_SETMASK, &blocked, NULL);
 
     spec->run(spec->arg);
     _exit(EXIT_DONE);

@@ -12,6 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 import harness
 import launcher_case
 import needs
+import shells
 from ensemble import program, wait_for
 
 FOREVER = "touch started; exec tail -f /dev/null"
@@ -83,6 +84,25 @@ class Ends(launcher_case.Case):
             for how, result in results.items():
                 with self.subTest(tool=tool, end=how.name):
                     result.result()
+
+    def test_an_interrupt_at_the_start_leaves_no_folder(self) -> None:
+        def folders() -> list[pathlib.Path]:
+            return list(pathlib.Path(self.folder).glob("pseudo-cluster-??????"))
+
+        for how in (signal.SIGINT, signal.SIGTERM) * 3:
+            with subprocess.Popen([program("pseudo-cluster"), "run", "-n", "1", "--", "tail", "-f", "/dev/null"], env=self.env, process_group=0,
+                                  stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, preexec_fn=restore_signals) as process:
+                while process.poll() is None and not folders():
+                    os.sched_yield()
+                os.killpg(process.pid, how)
+                process.wait(self.limit)
+            wait_for("the deletion of the folder", lambda: not folders())
+
+    def test_a_worker_can_print_on_a_terminal_with_tostop(self) -> None:
+        terminal = shells.Terminal(["/bin/sh", "-c", 'stty tostop && exec "$0" explore -j 1 --set tickTime=x -- true', program("pseudo-cluster")], self.env)
+        self.addCleanup(terminal.close)
+        terminal.see("tickTime")
+        self.assertEqual(terminal.end(), 125)
 
     def test_a_read_only_folder_is_deleted(self) -> None:
         os.chmod(self.folder, 0o777)
