@@ -56,9 +56,10 @@ struct cluster {
     bool reconfigures;    /* reconfigEnabled=true: members change without restarts */
     bool grouped;         /* quorums are based on groups or weights */
     struct quorum quorum; /* of the servers, by index */
-    /* Voters that a client has added and another program runs. They are assumed to run. They use the highest indexes.
-     */
+    /* Voters that a client has added, and that only another program can run. They use the highest indexes. A command
+     * that waits for a quorum assumes that they run. A report counts only those of unlisted_connected(). */
     member_set unlisted;
+    int64_t unlisted_ids[MEMBERS_MOST]; /* by the index in `unlisted` */
     struct start_record *records; /* by id (setup/records/start_record.h); NULL before cluster_prepare() */
 };
 

@@ -119,6 +119,7 @@ struct cluster_status cluster_status_of(const json_t *object)
 
         .faults = FIELD(object, status_cluster, faults),
         .broken = FIELD(object, status_cluster, broken),
+        .outside_voters = FIELD(object, status_cluster, outside_voters),
         .newest_data = FIELD(object, status_cluster, newest_data),
         .recovery = FIELD(object, status_cluster, recovery),
     };

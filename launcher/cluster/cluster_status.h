@@ -82,6 +82,8 @@ struct cluster_status {
     int64_t stopped_slept_us; /* the time since then that the monotonic clock has missed */
     enum outage_cause stopped_cause;
 
+    const json_t *outside_voters; /* an array of struct status_outside_voter, or NULL */
+
     const json_t *faults; /* a sentence for each active fault */
     const json_t *broken; /* an object for each active fault */
     const json_t *newest_data; /* a struct status_newest_data if a start could lose writes, else NULL */

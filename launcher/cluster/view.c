@@ -35,6 +35,24 @@ bool view_follows(const struct view *v, const struct view *leader)
     return v->serving || v->alone_us <= leader->served_us;
 }
 
+bool view_has_learner(const struct view *v, int64_t id)
+{
+    for (size_t i = 0; i < v->n_learner_ids; i++)
+        if (v->learner_ids[i] == id) return true;
+    return false;
+}
+
+static void add_learner(struct view *v, int64_t id)
+{
+    if (v->n_learner_ids < MEMBERS_MOST && !view_has_learner(v, id)) v->learner_ids[v->n_learner_ids++] = id;
+}
+
+static void remove_learner(struct view *v, int64_t id)
+{
+    for (size_t i = 0; i < v->n_learner_ids; i++)
+        if (v->learner_ids[i] == id) v->learner_ids[i] = v->learner_ids[--v->n_learner_ids];
+}
+
 void view_reset(struct view *v)
 {
     *v = (struct view){.epoch = v->epoch,
@@ -102,6 +120,7 @@ void view_take(struct view *v, const struct event_line *event, bool alone)
     case TRACE_STATE:
         v->role = role_of_state(FIELD(f, TRACE_STATE, state), alone);
         v->read_only = false;
+        v->n_learner_ids = 0;
         set_serving(v, false, event->at_us);
         break;
     case TRACE_READ_ONLY:
@@ -129,6 +148,8 @@ void view_take(struct view *v, const struct event_line *event, bool alone)
         v->role = ROLE_LOOKING; /* its next event says so, too */
         set_serving(v, false, event->at_us);
         break;
+    case TRACE_SYNC_SENT: add_learner(v, FIELD(f, TRACE_SYNC_SENT, peer)); break;
+    case TRACE_LOST_LEARNER: remove_learner(v, FIELD(f, TRACE_LOST_LEARNER, peer)); break;
     case TRACE_EPOCH: v->epoch = FIELD_OR(f, TRACE_EPOCH, epoch, v->epoch); break;
     case TRACE_SYNCED:
     case TRACE_FIRST_COMMIT: raise_to(&v->zxid, FIELD_OR(f, TRACE_FIRST_COMMIT, zxid, -1)); break;

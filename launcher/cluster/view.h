@@ -7,6 +7,7 @@
 
 #include "control/status_numbers.h"
 #include "launcher/protocol/event_line.h"
+#include "launcher/system/limits.h"
 
 enum role { ROLE_NONE, ROLE_LOOKING, ROLE_FOLLOWER, ROLE_LEADER, ROLE_OBSERVER, ROLE_STANDALONE };
 
@@ -35,6 +36,9 @@ struct view {
     int64_t served_us;         /* when it began to serve; 0 if it does not serve */
     /* The last leader that it has refused because its own data belong to another history; 0 if it has served since. */
     int64_t refused_us, refused_leader;
+    /* While it leads: the learners that it has synchronised and not lost since. Only zkserver reports them. */
+    int64_t learner_ids[MEMBERS_MOST];
+    size_t n_learner_ids;
 };
 
 /* Returns true if the server leads, and if it leads rather than `other` (NULL if there is no other). A leader that was
@@ -44,6 +48,9 @@ bool view_leads(const struct view *v, const struct view *other);
 /* Returns false if the server has had no leader since this one began to serve. It has then lost the leader, or is still
  * synchronising. */
 bool view_follows(const struct view *v, const struct view *leader);
+
+/* Returns true if the learner with this id is connected to the server. */
+bool view_has_learner(const struct view *v, int64_t id);
 
 /* Resets the state after the process has exited. Keeps epoch, zxid and the ids of answered requests. */
 void view_reset(struct view *v);

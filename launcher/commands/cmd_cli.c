@@ -123,6 +123,9 @@ static int resolve_server(char **value, const struct cluster_status *status, uin
 /* Explains in advance why zkcli will wait. The command continues, because the servers may return. */
 static void warn_without_quorum(const struct cluster_status *status, const char *hosts, const char *call)
 {
+    /* The quorum can include voters whose connections the launcher cannot see. */
+    if (status->outside_voters && !status->stopped_us) return;
+
     struct bytes text = {0};
     if (votes_too_few_run(&status->votes) || votes_too_few_joined(&status->votes)) {
         bytes_printf(&text, "there is no quorum: ");

@@ -96,6 +96,16 @@ static int print_target(const struct cluster *c, const struct globals *g, json_t
     return EXIT_DONE;
 }
 
+static void put_outside_voters(struct bytes *b, const json_t *voters)
+{
+    for (size_t i = 0; i < json_array_size(voters); i++) {
+        const json_t *voter = json_array_get(voters, i);
+        bytes_printf(b, "%szoo%" PRId64 " is a voter that pseudo-cluster has not started; it is %sconnected\n",
+                     i == 0 ? "\n" : "", FIELD(voter, status_outside_voter, id),
+                     FIELD(voter, status_outside_voter, connected) ? "" : "not known to be ");
+    }
+}
+
 static void put_services(struct bytes *b, const json_t *services)
 {
     if (!services) return;
@@ -120,6 +130,7 @@ static void print_status(const struct cluster_status *cluster, const char *call)
     losses_put(&b, cluster);
     bytes_printf(&b, "\n");
     servers_put(&b, cluster);
+    put_outside_voters(&b, cluster->outside_voters);
     put_services(&b, cluster->services);
     recovery_advice_put(&b, cluster, call);
     addresses_put(&b, cluster);

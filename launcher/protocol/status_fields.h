@@ -13,6 +13,13 @@ struct status_cluster {
     json_t *newest_data, *recovery, *lost_writes;
     json_t *services; /* struct status_service of services.h */
     json_t *notes; /* only after `attach` */
+    json_t *outside_voters;
+};
+
+/* An element of `outside_voters`. */
+struct status_outside_voter {
+    int64_t id;
+    bool connected;
 };
 
 /* The field `lost_writes`, and an element of its `losses`. */

@@ -33,6 +33,7 @@ static void read_quorum(struct cluster *c, const struct membership *list)
         if (k < c->n || s->observer || strange == c->n) continue;
         all[--strange] = (struct member){.group = group_of(list, s), .weight = s->weight};
         c->unlisted |= member_bit((int)strange);
+        c->unlisted_ids[strange] = s->sid;
     }
     c->grouped = list->n_groups > 0;
     members_quorum(&c->quorum, all, MEMBERS_MOST);

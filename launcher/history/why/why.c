@@ -318,6 +318,24 @@ static bool explain_strays(struct why *w, const struct why_scene *s)
     return true;
 }
 
+/* Names the voters that only another program can run, unless they are connected. */
+static void add_outside_voters(struct why *w, const struct why_scene *s)
+{
+    for (size_t i = 0; s->cluster && i < json_array_size(s->cluster->outside_voters); i++) {
+        const json_t *voter = json_array_get(s->cluster->outside_voters, i);
+        if (FIELD(voter, status_outside_voter, connected)) continue;
+
+        const int64_t id = FIELD(voter, status_outside_voter, id);
+        why_add(w, "outside-voter", id, 0,
+                xstrdup("is a voter that pseudo-cluster has not started; it is not known to be connected"));
+        char *advice = xasprintf("if zoo%" PRId64 " is not running, start it yourself. While there is a leader, `cli "
+                                 "reconfig -remove %" PRId64 "` removes it",
+                                 id, id);
+        why_add_once(&w->advice, advice);
+        free(advice);
+    }
+}
+
 void why_ensemble(struct why *w, const struct why_scene *s)
 {
     *w = (struct why){0};
@@ -332,6 +350,7 @@ void why_ensemble(struct why *w, const struct why_scene *s)
         explain_another(w);
     else
         why_leaderless(w, s);
+    add_outside_voters(w, s);
     why_losses(w, s);
     why_delays(w, s, NO_SERVER);
     why_refusals(w, s, NO_SERVER);

@@ -75,7 +75,8 @@ json_t *cluster_json(struct supervisor *s, int64_t status_id)
     json_t *state = ensemble_now_json(&now);
     json_object_update(all, state);
     json_decref(state);
-    FIELD_SET(all, status_cluster, joined, voters_joined(s));
+    FIELD_SET(all, status_cluster, joined, voters_known_joined(s));
+    if (s->cluster->unlisted) FIELD_SET(all, status_cluster, outside_voters, unlisted_json(s));
     FIELD_SET(all, status_cluster, sync_limit_ms, (int64_t)m->tick_ms * m->sync_limit);
     int ids[MEMBERS_MOST];
     member_ids(s, ids);

@@ -214,7 +214,7 @@ static void add_report(json_t *line, const struct op *o)
 {
     struct supervisor *s = o->supervisor;
     FIELDS_SET(line, result_line, (targets, op_target_ids(o)), (servers, brief_servers(s)),
-               (took_us, clock_us() - o->since_us), (joined, (int64_t)voters_joined(s)));
+               (took_us, clock_us() - o->since_us), (joined, (int64_t)voters_known_joined(s)));
     set_votes(s, line);
 
     int64_t leader = leader_id(s);

@@ -1,18 +1,48 @@
-/* Handles a leader that this launcher does not run: an unlisted voter. Its state is known only from its followers. */
+/* Handles the unlisted voters, which this launcher does not run. Their state is known only from the other servers. */
+#include "launcher/protocol/status_fields.h"
 #include "launcher/supervisor/process/status.h"
 
-int64_t leader_outside(struct supervisor *s, int64_t *epoch)
+int64_t leader_outside(const struct supervisor *s, int64_t *epoch)
 {
     int64_t id = NO_SERVER;
     *epoch = -1;
     for (size_t i = 0; i < s->n && !s->cluster->attached; i++) {
         const struct view *w = &s->servers[i].view;
         bool follows = s->servers[i].state == SERVER_UP && w->serving && w->leader != NO_SERVER;
-        if (!follows || w->epoch <= *epoch || server_by_id(s, w->leader)) continue;
+        if (!follows || w->epoch <= *epoch || server_by_id((struct supervisor *)s, w->leader)) continue;
         id = w->leader;
         *epoch = w->epoch;
     }
     return id;
+}
+
+member_set unlisted_connected(const struct supervisor *s)
+{
+    const struct cluster *c = s->cluster;
+    if (!c->unlisted) return 0;
+
+    int64_t epoch;
+    const int64_t leader = leader_outside(s, &epoch);
+    member_set connected = 0;
+    for (int at = 0; at < MEMBERS_MOST; at++) {
+        if (!(c->unlisted & member_bit(at))) continue;
+        bool is_connected = c->unlisted_ids[at] == leader;
+        for (const struct server *v = s->servers; v < s->servers + s->n; v++)
+            is_connected |= v->state == SERVER_UP && view_has_learner(&v->view, c->unlisted_ids[at]);
+        if (is_connected) connected |= member_bit(at);
+    }
+    return connected;
+}
+
+json_t *unlisted_json(const struct supervisor *s)
+{
+    const member_set connected = unlisted_connected(s);
+    json_t *voters = json_array();
+    for (int at = MEMBERS_MOST; at-- > 0;)
+        if (s->cluster->unlisted & member_bit(at))
+            json_array_append_new(voters, OBJECT(status_outside_voter, (id, s->cluster->unlisted_ids[at]),
+                                                 (connected, (connected & member_bit(at)) != 0)));
+    return voters;
 }
 
 int64_t leader_id(struct supervisor *s)

@@ -77,6 +77,11 @@ static member_set running_set(const struct supervisor *s)
     return (set | s->cluster->unlisted) & s->cluster->quorum.voters;
 }
 
+static member_set known_running_set(const struct supervisor *s)
+{
+    return running_set(s) & (~s->cluster->unlisted | unlisted_connected(s));
+}
+
 size_t voters_needed(const struct supervisor *s)
 {
     return (size_t)quorum_count(&s->cluster->quorum, 0).need;
@@ -97,14 +102,19 @@ static member_set reached_by(const struct server *v)
     return reached;
 }
 
-size_t server_reach(const struct server *v)
+static size_t count_reached(const struct server *v, member_set running)
 {
-    return (size_t)quorum_count(&v->of->cluster->quorum, reached_by(v) & running_set(v->of)).have;
+    return (size_t)quorum_count(&v->of->cluster->quorum, reached_by(v) & running).have;
 }
 
-size_t voters_joined(const struct supervisor *s)
+size_t server_reach(const struct server *v)
 {
-    member_set running = running_set(s), reached[MEMBERS_MAX];
+    return count_reached(v, running_set(v->of));
+}
+
+static size_t count_joined(const struct supervisor *s, member_set running)
+{
+    member_set reached[MEMBERS_MAX];
     /* Links to voters that another program runs cannot be cut. */
     for (int i = (int)s->n; i < MEMBERS_MAX; i++)
         reached[i] = s->cluster->unlisted & member_bit(i) ? ~(member_set)0 : 0;
@@ -113,8 +123,18 @@ size_t voters_joined(const struct supervisor *s)
         reached[i] = reached_by(&s->servers[i]);
         whole &= !(running & member_bit((int)i)) || (running & ~reached[i]) == 0;
     }
-    if (whole) return voters_running(s);
+    if (whole) return (size_t)quorum_count(&s->cluster->quorum, running).have;
     return (size_t)voters_that_can_elect(&s->cluster->quorum, reached, MEMBERS_MAX, running);
+}
+
+size_t voters_joined(const struct supervisor *s)
+{
+    return count_joined(s, running_set(s));
+}
+
+size_t voters_known_joined(const struct supervisor *s)
+{
+    return count_joined(s, known_running_set(s));
 }
 
 bool quorum_is_possible(struct supervisor *s)
@@ -196,11 +216,11 @@ bool server_serves(const struct server *v)
 void set_votes(const struct supervisor *s, json_t *to)
 {
     const struct cluster *c = s->cluster;
-    member_set running = running_set(s);
+    member_set running = known_running_set(s);
     FIELD_SET(to, status_cluster, voters, member_count(c->quorum.voters));
     FIELD_SET(to, status_cluster, running, member_count(running));
     FIELD_SET(to, status_cluster, needed, NULL_UNLESS(!c->grouped, voters_needed(s)));
-    FIELD_SET(to, status_cluster, quorum, votes_json(c, running, (int64_t)voters_joined(s)));
+    FIELD_SET(to, status_cluster, quorum, votes_json(c, running, (int64_t)count_joined(s, running)));
 }
 
 void put_votes(struct bytes *b, const struct supervisor *s, size_t n)
@@ -406,7 +426,7 @@ json_t *server_json(const struct server *v, bool silent)
     FIELD_SET(row, status_server, pid, NULL_UNLESS(alive && v->pid, v->pid));
     FIELD_SET(row, status_server, epoch, w->epoch);
     FIELD_SET(row, status_server, zxid, v->disk_stamp ? v->disk_zxid : w->zxid);
-    FIELD_SET(row, status_server, reach, server_reach(v));
+    FIELD_SET(row, status_server, reach, count_reached(v, known_running_set(v->of)));
     FIELD_SET(row, status_server, leader, SERVER_OR_NULL(w->leader));
     FIELD_SET(row, status_server, vote, NULL_UNLESS(alive && w->vote != NO_SERVER, w->vote));
 #define SET(name, member, help)                                                                                        \

@@ -9,7 +9,11 @@
 /* Returns the leader that serves, or NULL. A standalone server is its own leader. */
 struct server *leader_now(struct supervisor *s);
 /* The id and epoch of a leader that another program runs; NO_SERVER if there is none. Servers here follow it. */
-int64_t leader_outside(struct supervisor *s, int64_t *epoch);
+int64_t leader_outside(const struct supervisor *s, int64_t *epoch);
+/* Returns the unlisted voters that lead a server of this launcher, or that follow one. */
+member_set unlisted_connected(const struct supervisor *s);
+/* Returns the field `outside_voters` of the status, as a new reference. */
+json_t *unlisted_json(const struct supervisor *s);
 /* Returns true if attached servers follow a leader that is not attached. */
 bool leader_is_unattached(struct supervisor *s);
 /* The id of the leader, even if another program runs it; NO_SERVER if there is none. */
@@ -28,8 +32,11 @@ size_t voters_needed(const struct supervisor *s);
 size_t server_reach(const struct server *v);
 /* How many running voters can form an ensemble (voters_that_can_elect()). */
 size_t voters_joined(const struct supervisor *s);
-/* Adds voters, running, needed (null where groups or weights decide) and quorum, see votes_json(). */
+/* Adds voters, running, needed (null where groups or weights decide) and quorum, see votes_json(). These numbers and
+ * voters_known_joined() count an unlisted voter only while it is connected. The functions above always count it, because
+ * it is invisible during an election. */
 void set_votes(const struct supervisor *s, json_t *to);
+size_t voters_known_joined(const struct supervisor *s);
 /* Appends "2 of 3 voters", or the same in weight or groups. */
 void put_votes(struct bytes *b, const struct supervisor *s, size_t n);
 /* Appends "1 of 3 voters run and 2 are needed". */

@@ -222,7 +222,7 @@ static bool has_settled(const struct cluster_status *cluster, const struct way *
 {
     bool has_same_leader = cluster->leader == w->leader && cluster->epoch == zxid_epoch(w->zxid);
     if (way_server(w, w->leader)->died_us && has_same_leader && w->n > 1) return false;
-    if (votes_too_few_run(&cluster->votes)) return true;
+    if (votes_too_few_run(&cluster->votes) && !cluster->outside_voters) return true;
     if (cluster->stopped_us) return false;
 
     servers_each(server, cluster)

@@ -392,6 +392,26 @@ class SomebodyElseLeads(Case):
         wait_for("four voters", lambda: self.status(folder)["voters"] == 4)
         return process
 
+    def test_it_counts_only_while_it_is_connected(self):
+        def counts():
+            status = self.status(folder)
+            return status["running"], status["joined"], len(status["servers"]), status["outside_voters"]
+
+        folder = self.start(3, "--set", "skipACL=yes")
+        process = self.outsider(folder)
+        self.assertEqual(counts(), (4, 4, 3, [{"id": 9, "connected": True}]))
+        process.kill()
+        wait_for("its absence", lambda: counts() == (3, 3, 3, [{"id": 9, "connected": False}]))
+        self.assertIn("zoo9", self.ok(folder, "status"))
+
+        self.pc(folder, "kill", "leader", "--no-wait")
+        wait_for("the loss of the quorum", lambda: counts()[0] == 2)
+        why = json.loads(self.pc(folder, "why", "--json")[1])
+        self.assertIn(("outside-voter", 9), [(cause["cause"], cause["server"]) for cause in why["causes"]])
+        self.assertEqual([command for command in why["commands"] if "wait" in command], [])
+        self.ok(None, *why["commands"][0][1:])
+        self.ok(folder, "wait", "leader")
+
     @harness.slow
     def test_it_is_known(self):
         folder = self.start(3, "--set", "skipACL=yes")
