@@ -6,13 +6,14 @@ import os
 import re
 import shlex
 import shutil
+import sys
 from pathlib import Path
 
 import harness
 import launcher_case
 import needs
 from doc_pages import read_page
-from ensemble import DEADLINE, wait_for
+from ensemble import DEADLINE, ports, wait_for
 from kazoo.retry import KazooRetry
 from page_links import anchors, dead_links, links
 from transcript_player import TOP
@@ -57,6 +58,17 @@ class Toolchains(launcher_case.Case):
         text = "".join(page.read_text(encoding="utf-8") for page in DOCS.rglob("*.md"))
         tools = Path(TOP, ".tool-versions").read_text(encoding="utf-8")
         self.assertEqual(set(re.findall(r'python-version: "(.*?)"', text)), set(re.findall(r"(?m)^python (\S+)", tools)))
+
+
+class FirstScreen(launcher_case.Case):
+    def test_its_command_serves_a_client_with_a_fixed_address(self) -> None:
+        screen = "\n".join(Path(TOP, "README.md").read_text(encoding="utf-8").splitlines()[:24])
+        [options] = re.findall(r"(?m)^\./pseudo-cluster (run .*--port 2181.* --) YOUR TESTS$", screen)
+        client = "from kazoo.client import KazooClient; c = KazooClient('localhost:2181'); c.start(); print(c.create('/a')); c.stop()"
+
+        port = str(ports.take())  # the tests share no port
+        words = [word.replace("2181", port) for word in (*options.split(), sys.executable, "-c", client)]
+        self.assertEqual(self.ok(None, *words), "/a\n")
 
 
 class HiddenSteps(launcher_case.Case):
