@@ -20,7 +20,7 @@
 #include "client/shell/terminal.h"
 #include "os/screen.h"
 
-/* The editor lasts until the process exits, because el_end() would discard the input for the user's shell. */
+/* The editor lasts until the process exits, because closing it would discard the input for the user's shell. */
 static struct {
     struct shell *shell;
     EditLine *line;

@@ -167,7 +167,7 @@ check_plan() {
         BEGIN {
             listed = "^_?((advice|failure|fields?|setting|vote_list|disk_has)_.*|.*_free|word_json|text_line|engine_name" \
                 "|cluster_(add_notice|first|path)|member_(copy|source|take_changes|take_pace)|members_quorum|history_end_is_newer|disk_choose_newest" \
-                "|site_(id|has_conf|is_users|first_users)|conf_(files_place|folder|is_in_copies|option_find)|client_port_key" \
+                "|site_(id|has_conf|is_users|first_users)|conf_(blame_slip|files_place|folder|is_in_copies|option_find|path_slip)|client_port_key" \
                 "|topology_(adapt|drop_members|exceeds_port|fits|has_groups|options_typed|reconfigures|sets|vote)" \
                 "|security_(covers_quorum|fits|takes)" \
                 "|address_is_wildcard|reachable_host|hostnames_first_address|relays_port|data_folder_previous|start_place_path)$"
