@@ -126,7 +126,7 @@ static int run_assert(const struct command *self, struct globals *g, int argc, c
     }
     assertion_free(&a);
     if (why) talk_fail(exit, why);
-    if (exit == EXIT_FAILED) service_failures_print(g, NULL);
+    services_after_condition(g, exit, NULL);
     return exit;
 }
 

@@ -239,7 +239,7 @@ static int wait_for_services(const struct command *self, struct globals *g, int 
     interrupt_release();
 
     exit = print_verdict(g, &ensemble, &results);
-    if (exit != EXIT_DONE) service_failures_print(g, &results);
+    services_after_condition(g, exit, &results);
     service_results_free(&results);
     json_decref(ids);
     cluster_handle_close(&ensemble);
@@ -363,7 +363,7 @@ static int run_wait(const struct command *self, struct globals *g, int argc, cha
         return wait_for_services(self, g, argc - optind - 1, argv + optind + 1);
 
     exit = wait_for_words(self, g, argc - optind, argv + optind);
-    if (exit == EXIT_FAILED || exit == EXIT_TIMEOUT) service_failures_print(g, NULL);
+    services_after_condition(g, exit, NULL);
     return exit;
 }
 

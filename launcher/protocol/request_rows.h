@@ -67,6 +67,7 @@ REQUEST(keep_request, "keep",
         KEY(NUMBER, checker) KEY(FLAG, drilled))
 REQUEST(usage_request, "usage counts", KEY(JSON, omitted))
 REQUEST(services_request, "services end-services reset-restarts", KEY(JSON, ids))
+REQUEST(kept_sessions_request, "kept-sessions", KEY(FLAG, events))
 REQUEST(mark_service_request, "mark-service", KEY(NUMBER, id) KEY(NUMBER, pid) KEY(FLAG, blocked) KEY(NUMBER, reported_us))
 REQUEST(service_expiry_request, "expire close-sessions", KEY(TEXT, service) KEY(JSON, sessions))
 REQUEST(check_service_request, "check-service", KEY(NUMBER, id) KEY(NUMBER, until_us))

@@ -76,6 +76,8 @@ void service_drop_private_fields(json_t *service)
     json_object_del(service, FIELD_KEY(status_service, can_check));
     json_object_del(service, FIELD_KEY(status_service, was_forced));
     json_object_del(service, FIELD_KEY(status_service, drilled));
+    json_object_del(service, FIELD_KEY(status_service, had_unknown));
+    json_object_del(service, FIELD_KEY(status_service, final_reset_us));
 }
 
 const json_t *service_find(const json_t *services, const char *name)

@@ -55,6 +55,8 @@ struct status_service {
     bool can_check;             /* it has a check, and its keeper still accepts orders */
     bool was_forced;            /* the last `stop` or `restart` has needed SIGKILL */
     bool drilled;               /* `drill` has started it, and not `spawn` */
+    bool had_unknown;           /* `reset` has deleted a session whose process was unknown */
+    int64_t final_reset_us;     /* if it is not shared, and the last commands were `reset`: the time of the first one */
 };
 /* Removes the fields that the status does not have. */
 void service_drop_private_fields(json_t *service);
@@ -98,6 +100,23 @@ struct listed_exit {
 bool service_event_is_crash(const json_t *event);
 /* Appends the sentence of an event: "service a exited with 1". */
 void service_put_event(struct bytes *b, const json_t *event);
+
+/* --- the answer to the request `kept-sessions` (supervisor/services/kept_sessions.h) --- */
+
+struct kept_sessions_answer {
+    json_t *kept; /* a struct kept_evidence for each service */
+};
+
+struct kept_evidence {
+    json_t *events; /* of its sessions */
+    json_t *counts; /* struct kept_count */
+};
+
+/* A struct usage_record that `reset` has deleted. */
+struct kept_count {
+    int64_t kind, session, number;
+    const char *text;
+};
 
 /* --- checks --- */
 

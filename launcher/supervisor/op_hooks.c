@@ -6,6 +6,7 @@
 #include "launcher/supervisor/ops/faults/ops_step.h"
 #include "launcher/supervisor/ops/ops_inject.h"
 #include "launcher/supervisor/process/starts.h"
+#include "launcher/supervisor/services/kept_sessions.h"
 #include "launcher/system/secrets.h"
 #include "os/files/text.h"
 
@@ -56,6 +57,7 @@ static void notify(struct supervisor *s, const struct server *v, struct slice li
 static void on_event(struct supervisor *s, const struct event_line *event)
 {
     losses_take_event(s, event);
+    kept_sessions_take_event(s, event);
     list_each(link, &s->ops) {
         struct op *o = op_at(link);
         if (o->verb->on_event && o->phase != PHASE_AWAITING_OWNER) o->verb->on_event(o, event);

@@ -2,6 +2,7 @@
 
 usage: sample_service.py NAME MODE
   return   reconnects, and opens a new session if the old one has ended
+  resume   reconnects, and exits with 0 if its session has ended
   crash    prints its last words, and exits with 3
   finish   exits with 0
   give-up  keeps running without a connection
@@ -32,6 +33,8 @@ def connect(session, timeout_ms=30000):
             if not session:
                 zk.connect(timeout=timeout_ms)
                 return zk
+            if sys.argv[2:] == ["resume"]:
+                sys.exit(0)
             session = None
         select.select([], [], [], 0.02)
     return None

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "base/xalloc.h"
 #include "launcher/protocol/services.h"
 #include "launcher/system/platform.h"
 #include "launcher/system/text.h"
@@ -51,21 +52,75 @@ bool client_processes_contain(const struct client_processes *p, int64_t pid, con
     return client_word_names(p->word, pid, name) || (pid && map_get(&p->descendants, (uint64_t)pid));
 }
 
+/* --- the index --- */
+
+struct process_link {
+    int64_t id; /* a pid or a session */
+    const struct process_link *next;
+};
+
+static void add_link(struct process_index *index, struct map *lists, int64_t pid, int64_t id)
+{
+    struct process_link *link = &index->links[index->n_links++];
+    link->id = id;
+    link->next = map_put(lists, (uint64_t)pid, link);
+}
+
+struct process_index process_index_build(const struct sessions *sessions, const struct request_counts *counts)
+{
+    struct process_index index = {0};
+    index.links = xcalloc(counts->ancestors.n + counts->processes.n + sessions->n + 1, sizeof *index.links);
+    usage_each(ancestor, &counts->ancestors) add_link(&index, &index.descendants, ancestor->number, ancestor->session);
+    usage_each(process, &counts->processes) add_link(&index, &index.sessions, process->number, process->session);
+    connections_each(c, sessions)
+        if (c->pid) add_link(&index, &index.sessions, c->pid, c->session);
+    return index;
+}
+
+void process_index_free(struct process_index *index)
+{
+    map_free(&index->descendants);
+    map_free(&index->sessions);
+    free(index->links);
+    *index = (struct process_index){0};
+}
+
+void process_index_find(const struct process_index *index, const json_t *service, struct map *found, const void *value)
+{
+    int64_t keeper = FIELD(service, status_service, keeper);
+    if (!keeper) return;
+
+    struct map pids = {0};
+    for (const struct process_link *link = map_get(&index->descendants, (uint64_t)keeper); link; link = link->next)
+        map_put(&pids, (uint64_t)link->id, &pids);
+
+    /* Apache ZooKeeper records no ancestors. */
+    pid_t *running = NULL;
+    bool is_alive = FIELD_HAS(service, status_service, state) && service_state_is_alive(service_state_of(service));
+    size_t n = is_alive ? platform_descendants((pid_t)keeper, &running) : 0;
+    for (size_t i = 0; i < n; i++) map_put(&pids, (uint64_t)running[i], &pids);
+    free(running);
+
+    size_t at = 0;
+    for (const struct map_slot *slot; (slot = map_next(&pids, &at));)
+        for (const struct process_link *link = map_get(&index->sessions, slot->key); link; link = link->next)
+            map_put(found, (uint64_t)link->id, (void *)value);
+    map_free(&pids);
+}
+
 void service_sessions_find(struct map *names, const struct sessions *sessions, const struct request_counts *counts)
 {
-    for (size_t i = 0; i < json_array_size(sessions->services); i++) {
-        const char *name = FIELD(json_array_get(sessions->services, i), status_service, name);
-        struct client_processes own =
-            client_processes_find((struct client_word){CLIENT_BY_SERVICE, name}, sessions, counts);
+    if (json_array_size(sessions->services) == 0) return;
 
-        connections_each(c, sessions)
-            if (client_processes_contain(&own, c->pid, c->process)) map_put(names, (uint64_t)c->session, (void *)name);
-        usage_each(process, &counts->processes)
-            if (client_processes_contain(&own, process->number, (const char *)process->text.p))
-                map_put(names, (uint64_t)process->session, (void *)name);
-        client_processes_free(&own);
+    struct process_index index = process_index_build(sessions, counts);
+    for (size_t i = 0; i < json_array_size(sessions->services); i++) {
+        const json_t *service = json_array_get(sessions->services, i);
+        process_index_find(&index, service, names, FIELD(service, status_service, name));
     }
+    process_index_free(&index);
 }
+
+/* --- killed processes --- */
 
 void client_processes_note_killed(const char *dir)
 {

@@ -21,6 +21,20 @@ void client_processes_free(struct client_processes *p);
 /* Returns true if the process is selected. pid: 0 if it is unknown. */
 bool client_processes_contain(const struct client_processes *p, int64_t pid, const char *name);
 
+/* The sessions by their processes, and these by their ancestors, so that the cost for one service depends only on its
+ * own sessions. Zero-initialised is valid and empty. */
+struct process_index {
+    struct map descendants, sessions; /* a pid -> its first link */
+    struct process_link *links;
+    size_t n_links;
+};
+
+/* The counts may be empty. The caller calls process_index_free(). */
+struct process_index process_index_build(const struct sessions *sessions, const struct request_counts *counts);
+void process_index_free(struct process_index *index);
+/* Adds the known sessions of a struct status_service to the keys of a map, with this value. */
+void process_index_find(const struct process_index *index, const json_t *service, struct map *found, const void *value);
+
 /* Adds the sessions of the services in sessions->services to a map from the id of a session to the name of its service,
  * which is borrowed. It lacks the sessions whose processes are unknown. The other members of *sessions may be empty.
  * The caller calls map_free(). */

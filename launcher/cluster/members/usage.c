@@ -8,7 +8,6 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "base/map.h"
 #include "base/xalloc.h"
 #include "launcher/system/platform.h"
 #include "os/files/file.h"
@@ -158,9 +157,9 @@ static int64_t mark_number(const struct usage_list *mark, int64_t server)
     return 0;
 }
 
-/* Reads a file of counts with little memory: the requests of a session become one item without a path. Returns 0, or
- * the errno of the failure. */
-static int read_clients(const char *dir, const char *name, struct usage_list *const lists[USAGE_KINDS])
+/* Reads a file of counts with little memory: the requests of a session become one item without a path. It begins at
+ * *offset, and moves that behind the last record. Returns 0, or the errno of the failure. */
+static int read_clients(const char *dir, const char *name, off_t *offset, struct usage_list *const lists[USAGE_KINDS])
 {
     enum { STEP = 64 << 10 };
     char *path = xasprintf("%s/" USAGE_FOLDER "/%s", dir, name);
@@ -170,9 +169,9 @@ static int read_clients(const char *dir, const char *name, struct usage_list *co
 
     struct map listed = {0};
     struct bytes unread = {0};
-    int format = -1;
+    int format = *offset ? COUNTS_FORMAT : -1;
     ssize_t n;
-    while ((n = read(fd, bytes_room(&unread, STEP), STEP)) > 0) {
+    while ((n = pread(fd, bytes_room(&unread, STEP), STEP, *offset + (off_t)bytes_waiting(&unread))) > 0) {
         bytes_grew(&unread, (size_t)n);
         struct usage_record r;
         struct slice rest = bytes_slice(&unread), text;
@@ -185,6 +184,7 @@ static int read_clients(const char *dir, const char *name, struct usage_list *co
             if (r.kind == USAGE_PROCESS) item.text = text;
             usage_list_add(lists[r.kind], item);
         }
+        *offset += (off_t)(bytes_waiting(&unread) - (size_t)rest.len);
         bytes_consume(&unread, bytes_waiting(&unread) - (size_t)rest.len);
     }
 
@@ -195,14 +195,41 @@ static int read_clients(const char *dir, const char *name, struct usage_list *co
     return error;
 }
 
-/* mark: NULL for request_counts_read_clients(). */
-static void read_counts(struct request_counts *c, const char *dir, const struct usage_list *mark)
+struct usage_list *request_counts_list(struct request_counts *c, enum usage_kind kind)
 {
-    *c = (struct request_counts){0};
     struct usage_list *const lists[USAGE_KINDS] = {
         [USAGE_REQUESTS] = &c->requests, [USAGE_PROCESS] = &c->processes, [USAGE_ANCESTOR] = &c->ancestors,
         [USAGE_ACTIVE] = &c->active,     [USAGE_OWN_SESSION] = &c->own,   [USAGE_RELEASED] = &c->released,
         [USAGE_WITHHELD] = &c->withheld, [USAGE_STATEFUL] = &c->stateful};
+    return kind < USAGE_KINDS ? lists[kind] : NULL;
+}
+
+void request_counts_merge(struct request_counts *c)
+{
+    usage_list_merge(&c->own);
+    usage_list_merge(&c->withheld);
+    usage_list_merge(&c->released);
+    usage_list_merge(&c->stateful);
+    for (size_t i = 0; i < c->requests.n; i++)
+        if (usage_list_of(&c->own, c->requests.items[i].session).n > 0) c->requests.items[i].number = 0;
+    usage_list_merge(&c->requests);
+}
+
+/* Returns where the next reading of a file begins. */
+static off_t *offset_in(struct usage_tail *tail, const char *name)
+{
+    uint64_t key = hash_bytes(0, name, strlen(name));
+    if (!map_get(&tail->offsets, key)) map_put(&tail->offsets, key, xcalloc(1, sizeof(off_t)));
+    return map_get(&tail->offsets, key);
+}
+
+/* Either mark or tail is NULL. */
+static void read_counts(struct request_counts *c, const char *dir, const struct usage_list *mark,
+                        struct usage_tail *tail)
+{
+    *c = (struct request_counts){0};
+    struct usage_list *lists[USAGE_KINDS];
+    for (enum usage_kind kind = 0; kind < USAGE_KINDS; kind++) lists[kind] = request_counts_list(c, kind);
 
     /* The folder is listed, because the requests to a server that was removed still count. */
     char *folder = xasprintf("%s/" USAGE_FOLDER, dir);
@@ -214,30 +241,37 @@ static void read_counts(struct request_counts *c, const char *dir, const struct 
         int error = 0;
         if (strcmp(suffix, USAGE_COUNTS) == 0 || strcmp(suffix, USAGE_OWN) == 0)
             error = mark ? read_after_mark(dir, files.names[i], NO_SERVER, mark_number(mark, server), lists)
-                         : read_clients(dir, files.names[i], lists);
+                         : read_clients(dir, files.names[i], offset_in(tail, files.names[i]), lists);
         if (error || strcmp(suffix, USAGE_UNCOUNTED) == 0)
             usage_list_add(&c->uncounted, (struct usage_item){.server = server});
     }
     folder_list_free(&files);
     free(folder);
-
-    usage_list_merge(&c->own);
-    usage_list_merge(&c->withheld);
-    usage_list_merge(&c->released);
-    usage_list_merge(&c->stateful);
-    for (size_t i = 0; i < c->requests.n; i++)
-        if (usage_list_of(&c->own, c->requests.items[i].session).n > 0) c->requests.items[i].number = 0;
-    usage_list_merge(&c->requests);
+    request_counts_merge(c);
 }
 
 void request_counts_read(struct request_counts *c, const char *dir)
 {
-    read_counts(c, dir, &(struct usage_list){0});
+    read_counts(c, dir, &(struct usage_list){0}, NULL);
+}
+
+void usage_tail_read(struct usage_tail *tail, const char *dir, struct request_counts *added)
+{
+    read_counts(added, dir, NULL, tail);
+}
+
+void usage_tail_clear(struct usage_tail *tail)
+{
+    size_t at = 0;
+    for (const struct map_slot *slot; (slot = map_next(&tail->offsets, &at));) free(slot->value);
+    map_free(&tail->offsets);
 }
 
 void request_counts_read_clients(struct request_counts *c, const char *dir)
 {
-    read_counts(c, dir, NULL);
+    struct usage_tail tail = {0};
+    usage_tail_read(&tail, dir, c);
+    usage_tail_clear(&tail);
 }
 
 void request_counts_free(struct request_counts *c)
@@ -348,7 +382,7 @@ int request_counts_read_since(struct request_counts *c, const char *dir, const c
     struct usage_list mark = {0};
     char *file = xasprintf("%s" MARK_SUFFIX, name);
     int error = usage_file_read(dir, file, 0, (struct usage_list *[USAGE_KINDS]){[USAGE_MARKS] = &mark});
-    read_counts(c, dir, &mark);
+    read_counts(c, dir, &mark, NULL);
     usage_list_free(&mark);
     free(file);
 

@@ -3,6 +3,7 @@
 #ifndef LAUNCHER_USAGE_H
 #define LAUNCHER_USAGE_H
 
+#include "base/map.h"
 #include "control/usage_record.h"
 #include "launcher/system/server_id.h"
 
@@ -63,9 +64,22 @@ void request_counts_read(struct request_counts *c, const char *dir);
 /* Does the same without the types, paths and numbers of requests: `requests` has one item for each session. */
 void request_counts_read_clients(struct request_counts *c, const char *dir);
 void request_counts_free(struct request_counts *c);
+/* Returns the list for the records of this kind, or NULL. After additions, the caller calls request_counts_merge(). */
+struct usage_list *request_counts_list(struct request_counts *c, enum usage_kind kind);
+void request_counts_merge(struct request_counts *c);
 /* Returns true if the process of a session has exited. process: the first item of that session in c->processes, or NULL
  * if there is none. */
 bool request_counts_has_exited(const struct request_counts *c, const struct usage_item *process);
+
+/* A reader's position in the files of running servers. Zero-initialised is the beginning. */
+struct usage_tail {
+    struct map offsets; /* the hash of a file's name -> off_t */
+};
+
+/* Like request_counts_read_clients(), but reads only the records that have been added since the last call. */
+void usage_tail_read(struct usage_tail *tail, const char *dir, struct request_counts *added);
+/* Frees the memory, and returns to the beginning. */
+void usage_tail_clear(struct usage_tail *tail);
 
 /* Returns NULL if a word can be the name of a mark. Otherwise returns an error message, which the caller frees. */
 char *request_mark_check(const char *name);

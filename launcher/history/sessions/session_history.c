@@ -251,7 +251,8 @@ struct session_trail *session_history_get(struct session_history *h, int64_t ses
 
     if (h->n == h->cap) make_room(h);
     trail = h->all[h->n++] = xmalloc(sizeof *trail);
-    *trail = (struct session_trail){.session = session,
+    *trail = (struct session_trail){.order = h->n_trails++,
+                                    .session = session,
                                     .end_event = NO_EVENT,
                                     .refusal_event = NO_EVENT,
                                     .expiry_event = NO_EVENT,

@@ -11,7 +11,8 @@
  * 6. An expiry is a proposal, which a leader without a quorum cannot commit. A later connection cancels it, unless a
  *    server then refuses the session. A close is final.
  * 7. A session belongs to a service if its process is a start of that service, or descends from a start or its keeper.
- *    Only zkserver records processes, and `reset` deletes these records. */
+ *    Only zkserver records processes, and `reset` deletes these records. The verdict restores those of services
+ *    (testing/clients/kept_evidence.h). */
 #ifndef LAUNCHER_SESSION_HISTORY_H
 #define LAUNCHER_SESSION_HISTORY_H
 
@@ -45,6 +46,7 @@ enum session_end {
 
 struct session_trail {
     struct list link; /* private; must be the first field */
+    size_t order;     /* it grows with the position in `all` */
     int64_t session, timeout_ms;
     int64_t opened_us, closed_us;
     int64_t expired_us;   /* a leader has proposed the expiry since the last connection began */
@@ -85,7 +87,7 @@ struct session_history {
     bool is_endless; /* bounds the memory: ended sessions are deleted, and `earlier` has at most one connection */
 
     /* Private. */
-    size_t n_events, run;
+    size_t n_events, n_trails, run;
     int64_t last_us;
     const struct request_counts *counts;
     struct map servers, processes, ancestors;

@@ -24,6 +24,7 @@
 #include "launcher/system/awake.h"
 
 struct events;
+struct kept_sessions;
 struct lineage;
 struct lineage_sides;
 struct losses;
@@ -83,6 +84,7 @@ struct supervisor {
     struct list endings; /* faults that --for reverts */
     struct list services; /* of services.c, in the order of their spawn */
     int64_t service_id;   /* of the last one */
+    struct kept_sessions *kept_sessions; /* NULL before the first service */
     struct rnd rnd;
     const char *zkserver;
     bool ephemeral;

@@ -271,6 +271,7 @@ struct service *service_add(struct command_client *keeper, const json_t *request
     service->keeper_pid = own_pid(service, FIELD(request, keep_request, pid));
     service->checker_pid = own_pid(service, FIELD(request, keep_request, checker));
     service->reversion = evtimer_new(s->base, on_reversion, service);
+    service_sessions_init(service);
     list_append(&s->services, &service->link);
 
     keeper->take_lines = take_lines;
@@ -299,11 +300,20 @@ void service_lose_keeper(struct service *service)
 void service_remove(struct service *service)
 {
     list_remove(&service->link);
+    service_sessions_free(service);
     event_free(service->reversion);
     json_decref(service->request);
     json_decref(service->events);
     json_decref(service->health_result);
     free(service);
+}
+
+void services_set_final_reset(struct supervisor *s, int64_t at_us)
+{
+    services_each(service, s)
+    {
+        if (!service->is_claimed && (!at_us || !service->final_reset_us)) service->final_reset_us = at_us;
+    }
 }
 
 json_t *service_json(const struct service *service)
@@ -365,4 +375,5 @@ bool services_end_iteration(struct supervisor *s)
 void services_close(struct supervisor *s)
 {
     services_each(service, s) if (service->keeper) kill_group(service);
+    kept_sessions_close(s);
 }

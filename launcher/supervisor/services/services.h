@@ -5,6 +5,7 @@
 
 #include "launcher/protocol/services.h"
 #include "launcher/supervisor/process/control.h"
+#include "launcher/supervisor/services/kept_sessions.h"
 
 struct service {
     struct list link; /* first, so that a pointer to it converts to the struct */
@@ -19,6 +20,7 @@ struct service {
     enum service_state state;
     json_t *events; /* since the spawn, except those of earlier processes that a command has ended */
     int64_t restarts;
+    struct service_sessions sessions;
 
     int64_t serial, answered; /* of the last order, and of the last answer */
     int64_t op;               /* the number of the last command that has sent an order; 0 after its effect */
@@ -35,6 +37,9 @@ struct service {
     bool is_ending;   /* its keeper has received ORDER_END */
     bool is_replaced; /* a later service has its name, so only the verdict includes it */
     bool is_claimed;  /* the end of a test is judging it */
+    bool is_shared;   /* it has outlived the end of a test */
+
+    int64_t final_reset_us; /* if the last commands were `reset`: the time of the first one; else 0 */
 };
 
 /* The present service may be removed in the loop. */
@@ -75,6 +80,9 @@ void service_revert_after(struct service *service, int64_t ms);
 void service_mark(struct service *service, enum service_change change);
 /* Records that a command has reported the exit at this time. */
 void service_mark_reported(struct service *service, int64_t exited_us);
+
+/* Records that the last command was `reset` at this time, or with 0 that it was another one. */
+void services_set_final_reset(struct supervisor *s, int64_t at_us);
 
 /* Returns the struct status_service, a new reference. */
 json_t *service_json(const struct service *service);

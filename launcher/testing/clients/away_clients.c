@@ -4,9 +4,11 @@
 #include <stdlib.h>
 
 #include "base/xalloc.h"
+#include "launcher/cli/recorded.h"
 #include "launcher/protocol/fields.h"
 #include "launcher/system/text.h"
 #include "launcher/testing/clients/earlier_sessions.h"
+#include "launcher/testing/clients/kept_evidence.h"
 #include "launcher/testing/clients/selected_clients.h"
 #include "os/clock.h"
 
@@ -23,21 +25,26 @@ struct client_session {
 struct away_search {
     struct away_clients *away;
     struct selected_clients selected;
-    struct map connections;     /* session -> its last connection, if a server lists it */
     struct client_session *all; /* in the order of their opening */
     size_t n;
 };
 
 /* --- one session --- */
 
-/* Returns true if a client of the user has had the session since `up` or `reset`. */
+static bool is_deleted(const struct away_clients *away, const struct session_trail *trail)
+{
+    return trail->last.connected_us && trail->last.connected_us < away->sessions.origin_us;
+}
+
+/* Returns true if a client of the user has had the session, and if the session counts. */
 static bool has_client(const struct away_clients *away, const struct session_trail *trail)
 {
     bool is_newer_than_lists = trail->opened_us > away->at_us;
     if (trail->is_own || is_newer_than_lists) return false;
 
     if (trail->has_request) return true;
-    if (trail->last.connected_us < away->sessions.origin_us) return false;
+    bool is_restored = away->includes_deleted && trail->process && is_deleted(away, trail);
+    if (trail->last.connected_us < away->sessions.origin_us && !is_restored) return false;
     if (trail->last.is_resumed) return true;
 
     /* A client can abandon its attempt before it receives the session, for example while the server is paused. */
@@ -46,10 +53,10 @@ static bool has_client(const struct away_clients *away, const struct session_tra
     return !trail->is_withheld && (!has_left_at_once || trail->process);
 }
 
-static bool has_ended(const struct sessions *sessions, const struct session_trail *trail)
+static bool has_ended(const struct away_clients *away, const struct session_trail *trail)
 {
-    if (!sessions_of_leader(sessions)) return trail->expired_us != 0;
-    return !sessions_have_live(sessions, trail->session);
+    if (!sessions_of_leader(&away->sessions)) return trail->expired_us || is_deleted(away, trail);
+    return !sessions_have_live(&away->sessions, trail->session);
 }
 
 /* A server of an earlier epoch has not detected the loss of its quorum yet, and will close its connections. */
@@ -66,7 +73,7 @@ static struct client_key key_of(const struct away_client *client)
 
 static struct client_session session_of(const struct away_search *s, const struct session_trail *trail)
 {
-    const struct connection *connection = map_get(&s->connections, (uint64_t)trail->session);
+    const struct connection *connection = map_get(&s->away->connections, (uint64_t)trail->session);
     struct client_session one = {.client = {.trail = trail}};
     struct away_client *client = &one.client;
     one.is_selected = selected_clients_match(&s->selected, trail->session) != MATCH_NO;
@@ -81,7 +88,7 @@ static struct client_session session_of(const struct away_search *s, const struc
     /* A server in read-only mode has sessions that the leader does not list. */
     bool is_read_only = connection && connection->at->server->state == SERVER_READ_ONLY;
     client->lost_us = trail->last.disconnected_us;
-    if (!is_read_only && has_ended(&s->away->sessions, trail)) {
+    if (!is_read_only && has_ended(s->away, trail)) {
         client->state = AWAY_ENDED;
         if (session_has_expired_first(trail)) client->lost_us = trail->expired_us;
     } else if (connection && works(&s->away->status, connection->at->server, key_of(client))) {
@@ -91,8 +98,9 @@ static struct client_session session_of(const struct away_search *s, const struc
         client->state = AWAY_RECONNECTED; /* after its server has written the list */
     }
 
-    /* The server reports a close only if the client has waited for the reply. */
-    bool has_ended_quietly = client->state == AWAY_ENDED && !trail->expired_us;
+    /* The server reports a close only if the client has waited for the reply. `reset` also ends a session without
+     * an event. */
+    bool has_ended_quietly = client->state == AWAY_ENDED && !trail->expired_us && !is_deleted(s->away, trail);
     bool has_server_stop = trail->last.disconnected_us && !trail->last.has_socket_end;
     one.is_closed = trail->closed_us || (has_ended_quietly && !has_server_stop);
     return one;
@@ -225,22 +233,29 @@ static bool is_away(const struct away_clients *away, const struct client_session
     return !is_of_earlier_test;
 }
 
-static void find_away(struct away_search *s)
+static void index_evidence(struct away_clients *away)
 {
-    struct away_clients *away = s->away;
     session_history_count(&away->trails, &away->counts, away->status.services);
+    map_free(&away->connections);
     for (size_t i = 0; i < away->sessions.n; i++) {
         struct connection *c = &away->sessions.connections[i];
         int64_t server = session_history_get(&away->trails, c->session)->last.server;
-        if (server == NO_SERVER || server == c->at->server->id) map_put(&s->connections, (uint64_t)c->session, c);
+        if (server == NO_SERVER || server == c->at->server->id) map_put(&away->connections, (uint64_t)c->session, c);
     }
 
     /* The event log may have deleted all events of an old session. */
     usage_each(item, &away->sessions.disconnected) session_history_get(&away->trails, item->session);
 
-    s->all = xcalloc(away->trails.n + 1, sizeof *s->all);
-    for (size_t i = 0; i < away->trails.n; i++)
-        if (has_client(away, away->trails.all[i])) s->all[s->n++] = session_of(s, away->trails.all[i]);
+    process_index_free(&away->processes);
+    away->processes = process_index_build(&away->sessions, &away->counts);
+}
+
+static void find_away(struct away_search *s, struct trail_list trails)
+{
+    struct away_clients *away = s->away;
+    s->all = xcalloc(trails.n + 1, sizeof *s->all);
+    for (size_t i = 0; i < trails.n; i++)
+        if (has_client(away, trails.all[i])) s->all[s->n++] = session_of(s, trails.all[i]);
     find_replacements(s);
 
     const json_t *endings = FIELD(away->log.flushed, result_line, endings);
@@ -264,6 +279,7 @@ static void find_away(struct away_search *s)
             away->all[away->n++] = one->client;
         }
     }
+    free(s->all);
 }
 
 /* --- the evidence --- */
@@ -288,7 +304,15 @@ static bool read_evidence(struct away_clients *away, struct cluster_handle *ense
                        "to " USAGE_FOLDER);
     else if (!away->sessions.origin_us)
         *why = xstrdup("the cluster is being reset or stopped");
-    return !*why && session_history_read(&away->trails, &away->log, ensemble, why);
+    if (*why || !recorded_read(&away->log, ensemble, (struct recorded_query){.traffic = true}, why)) return false;
+    if (away->log.unwritten) {
+        *why = xstrdup(away->log.unwritten);
+        return false;
+    }
+
+    if (!kept_evidence_restore(&away->log, away->includes_deleted ? &away->counts : NULL, ensemble, why)) return false;
+    session_history_fold(&away->trails, &away->log, false);
+    return true;
 }
 
 static void clear_result(struct away_clients *away)
@@ -308,12 +332,54 @@ bool away_clients_find(struct away_clients *away, struct client_word selected)
     struct away_search s = {.away = away};
     bool exists = !selected.by || selected_clients_find(&s.selected, selected, &away->sessions, &away->counts) ||
                   map_get(&away->trails.by_session, (uint64_t)s.selected.session);
-    if (exists) find_away(&s);
+    if (exists) {
+        index_evidence(away);
+        find_away(&s, (struct trail_list){(const struct session_trail **)away->trails.all, away->trails.n});
+    }
 
     selected_clients_free(&s.selected);
-    map_free(&s.connections);
-    free(s.all);
     return exists;
+}
+
+static int by_order(const void *a, const void *b)
+{
+    const struct session_trail *x = *(const struct session_trail *const *)a;
+    const struct session_trail *y = *(const struct session_trail *const *)b;
+    return (x->order > y->order) - (x->order < y->order);
+}
+
+struct trail_list away_clients_trails_of(const struct away_clients *away, const json_t *service)
+{
+    struct map sessions = {0};
+    process_index_find(&away->processes, service, &sessions, service);
+
+    const size_t size = sizeof(struct session_trail *);
+    struct trail_list trails = {.all = (const struct session_trail **)xcalloc(sessions.count + 1, size)};
+    size_t at = 0;
+    for (const struct map_slot *slot; (slot = map_next(&sessions, &at));) {
+        const struct session_trail *trail = map_get(&away->trails.by_session, slot->key);
+        if (trail) trails.all[trails.n++] = trail;
+    }
+    qsort((void *)trails.all, trails.n, size, by_order);
+    map_free(&sessions);
+    return trails;
+}
+
+void away_clients_find_among(struct away_clients *away, struct trail_list trails)
+{
+    clear_result(away);
+    find_away(&(struct away_search){.away = away}, trails);
+}
+
+bool away_clients_read_for_services(struct away_clients *away, struct cluster_handle *ensemble, char **why)
+{
+    *away = (struct away_clients){.brief_return = BRIEF_RETURN_ANY, .includes_deleted = true};
+    bool is_complete = read_evidence(away, ensemble, why);
+
+    /* A service belongs to its own test, which need not be the current one. */
+    away->sessions.test_began_us = 0;
+    index_evidence(away);
+    return is_complete;
 }
 
 bool away_clients_read(struct away_clients *away, struct cluster_handle *ensemble, struct client_word selected,
@@ -330,6 +396,8 @@ bool away_clients_read(struct away_clients *away, struct cluster_handle *ensembl
 void away_clients_free(struct away_clients *away)
 {
     clear_result(away);
+    map_free(&away->connections);
+    process_index_free(&away->processes);
     session_history_free(&away->trails);
     events_log_free(&away->log);
     request_counts_free(&away->counts);

@@ -3,11 +3,12 @@
  * A client is away if it has lost its connection in this test without closing its session, and its process still
  * exists. It is back when that session, or a new one of its process, has been connected for BACK_AFTER_MS. After a
  * server has refused the old session, a new one also counts when its client closes it. A new session replaces one ended
- * session. The sessions of the launcher, and those before the last `up` or `reset`, do not count. */
+ * session. The sessions of the launcher do not count. Those before the last `up` or `reset` count only for the verdict
+ * about services. */
 #ifndef LAUNCHER_AWAY_CLIENTS_H
 #define LAUNCHER_AWAY_CLIENTS_H
 
-#include "launcher/cluster/members/sessions.h"
+#include "launcher/cluster/members/client_processes.h"
 #include "launcher/history/sessions/session_history.h"
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/testing/clients/client_access.h"
@@ -56,6 +57,7 @@ struct away_clients {
     struct map replacements; /* the keys are the sessions that replace an ended one */
 
     enum brief_return brief_return;
+    bool includes_deleted; /* the sessions of services that `reset` has deleted count */
 
     /* The evidence. */
     json_t *end; /* the answer to `status` */
@@ -64,6 +66,10 @@ struct away_clients {
     struct request_counts counts;
     struct events_log log;
     struct session_history trails; /* of the present run */
+
+    /* Derived from the evidence. */
+    struct map connections; /* session -> its last connection, if a server lists it */
+    struct process_index processes;
 };
 
 #define away_each(client, away)                                                                                        \
@@ -73,9 +79,23 @@ struct away_clients {
  * caller calls away_clients_free(). */
 bool away_clients_read(struct away_clients *away, struct cluster_handle *ensemble, struct client_word selected,
                        enum brief_return brief_return, char **why);
+/* Reads only the evidence, for away_clients_find_among(). It covers all tests, and has `includes_deleted`. */
+bool away_clients_read_for_services(struct away_clients *away, struct cluster_handle *ensemble, char **why);
 /* Applies the definition to the evidence and to at_us, and replaces an earlier result. Returns false if the selected
  * client has never existed. */
 bool away_clients_find(struct away_clients *away, struct client_word selected);
+
+/* Some of the trails, in the order of their opening. The caller frees `all`. */
+struct trail_list {
+    const struct session_trail **all;
+    size_t n;
+};
+
+/* Returns the trails of a struct status_service. The cost depends only on their number. */
+struct trail_list away_clients_trails_of(const struct away_clients *away, const json_t *service);
+/* Replaces the result by that for these trails. */
+void away_clients_find_among(struct away_clients *away, struct trail_list trails);
+
 void away_clients_free(struct away_clients *away);
 
 #endif

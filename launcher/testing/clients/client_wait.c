@@ -13,6 +13,7 @@
 #include "launcher/system/text.h"
 #include "launcher/testing/clients/away_clients.h"
 #include "launcher/testing/clients/crashed_clients.h"
+#include "launcher/testing/clients/selected_clients.h"
 #include "os/clock.h"
 
 enum {
@@ -115,6 +116,37 @@ static bool can_recognise_returns(const struct away_clients *away, char **why)
     return true;
 }
 
+/* Returns true if the events that the log has deleted can hide the loss of this session. */
+static bool may_hide_loss(struct away_clients *away, const struct selected_clients *selected, int64_t session)
+{
+    const struct session_trail *trail = session_history_get(&away->trails, session);
+    bool is_known = trail->opened_us || trail->closed_us || map_get(&away->connections, (uint64_t)session);
+    return !is_known && !trail->is_own && !trail->service && selected_clients_match(selected, session) != MATCH_NO;
+}
+
+/* Returns false with *why if the log has deleted events of the current test about a selected client. The supervisor
+ * keeps those of services. */
+static bool has_all_events(struct away_clients *away, struct client_word word, char **why)
+{
+    int64_t pruned_us = away->log.traffic_pruned_us;
+    bool is_pruned = pruned_us > away->sessions.test_began_us && pruned_us > away->sessions.origin_us;
+    if (!is_pruned || word.by == CLIENT_BY_SERVICE) return true;
+
+    struct selected_clients selected;
+    selected_clients_find(&selected, word, &away->sessions, &away->counts);
+    bool may_hide = false;
+    usage_each(item, &away->counts.processes) may_hide = may_hide || may_hide_loss(away, &selected, item->session);
+    usage_each(item, &away->counts.requests) may_hide = may_hide || may_hide_loss(away, &selected, item->session);
+    selected_clients_free(&selected);
+
+    if (may_hide)
+        *why = xasprintf("the event log keeps only the last %d events about sessions, so it is unknown whether a client "
+                         "is away. Start the client with `spawn` and select it with service:NAME, or wait for one of "
+                         "its znodes",
+                         EVENTS_TRAFFIC_KEPT);
+    return !may_hide;
+}
+
 /* Judges the selected clients whose processes have exited. Returns EXIT_FAILED with *why if one of them was away then.
  * If the exit itself may have ended the connection, *why is only a warning. So it is for client:NAME, because another
  * process can take over. */
@@ -154,7 +186,7 @@ int clients_wait(struct cluster_handle *ensemble, struct client_word selected, i
     char *unknown = NULL;
     bool has_seen_exit = false;
     while (away_clients_read(&away, ensemble, selected, BRIEF_RETURN_ANY, &unknown) &&
-           can_recognise_returns(&away, &unknown)) {
+           has_all_events(&away, selected, &unknown) && can_recognise_returns(&away, &unknown)) {
         bool is_new_exit = has_new_exit(&away, selected.by != CLIENT_NONE, &has_seen_exit);
         bool is_done = away.n == 0 && !crashed_clients_known_us(&away);
         if (!is_new_exit && (is_done || away.at_us >= until_us)) break;

@@ -125,6 +125,20 @@ static int64_t tolerated_silence_us(const struct session_trail *trail)
     return trail->timeout_ms * US_PER_MS / 3;
 }
 
+/* Returns the first event of the last run that is not older than this time, or the end of the log. */
+static const struct event_line *first_event_at(const struct events_log *log, int64_t at_us)
+{
+    size_t first = 0;
+    for (size_t end = log->n_events; first < end;) {
+        size_t middle = first + ((end - first) / 2);
+        if (log->events[middle].run + 1 != log->n_runs || log->events[middle].at_us < at_us)
+            first = middle + 1;
+        else
+            end = middle;
+    }
+    return log->events + first;
+}
+
 static struct faults_met find_faults(const struct away_client *client, const struct events_log *log)
 {
     const struct session_trail *trail = client->trail;
@@ -134,10 +148,8 @@ static struct faults_met find_faults(const struct away_client *client, const str
     struct faults_met met = {0};
     int64_t blocked_us = 0; /* when the present block began; 0 if there is none */
     int64_t starved_us = 0; /* the same for replies that are missing or too late */
-    for (const struct event_line *event = log->events; event < log->events + log->n_events; event++) {
-        if (event->run + 1 != log->n_runs || event->at_us > until_us || event->at_us < trail->last.connected_us)
-            continue;
-
+    for (const struct event_line *event = first_event_at(log, trail->last.connected_us);
+         event < log->events + log->n_events && event->at_us <= until_us; event++) {
         bool is_of_server = event->sid == trail->last.server;
         bool is_at_end = is_of_server && event->at_us >= client->lost_us - SAME_MOMENT_US;
         if (event->kind == TRACE_HIT && is_at_end) met.hit = event;
@@ -172,12 +184,11 @@ int64_t client_hidden_us(const struct away_clients *away, const struct away_clie
     const struct client_key key = {trail->session, .pid = client->pid};
     const struct events_log *log = &away->log;
     int64_t paused_us = INT64_MAX, blocked_us = INT64_MAX;
-    for (const struct event_line *event = log->events; event < log->events + log->n_events; event++) {
-        if (event->run + 1 != log->n_runs || event->at_us < trail->last.connected_us) continue;
-
+    for (const struct event_line *event = first_event_at(log, trail->last.connected_us);
+         event < log->events + log->n_events; event++) {
         /* A repair just before the recorded loss has only revealed it, unless another fault has followed. */
         bool is_at_end = client->lost_us && event->at_us >= client->lost_us - SAME_MOMENT_US;
-        if (is_at_end && event->at_us > last_fault_us) continue;
+        if (is_at_end && event->at_us > last_fault_us) break;
 
         if (event->sid == trail->last.server && event->kind == TRACE_RESUMED) paused_us = INT64_MAX;
         if (event->sid == trail->last.server && event->kind == TRACE_PAUSED && event->at_us < paused_us)

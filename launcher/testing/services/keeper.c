@@ -96,7 +96,7 @@ static int64_t plan_restart(struct keeper *k, const json_t *exit)
     /* A server that does not answer would delay the restart. */
     if (service_restart_needs_sessions(service, exit, &k->restarts)) {
         service_evidence_read(&e, k->ensemble);
-        facts = service_evidence_of(&e, service);
+        facts = service_evidence_of(&e, service, false);
     }
     int64_t pause_ms = service_plan_restart(&facts, k->run.started_us, exit, &k->restarts);
 

@@ -50,12 +50,10 @@ static void add_session(struct block_sessions *found, struct block_session one)
 /* The caller frees `all`. */
 static struct block_sessions find_sessions(const json_t *service, const struct away_clients *e)
 {
-    struct block_sessions found = {.all = xcalloc(e->trails.n + e->sessions.n + 1, sizeof *found.all)};
+    const struct trail_list trails = away_clients_trails_of(e, service);
+    struct block_sessions found = {.all = xcalloc(trails.n + e->sessions.n + 1, sizeof *found.all)};
     struct map names = {0}, connections = {0};
-    struct sessions of_service = e->sessions;
-    json_t *services = json_pack("[O]", service);
-    of_service.services = services;
-    service_sessions_find(&names, &of_service, &e->counts);
+    process_index_find(&e->processes, service, &names, service);
 
     connections_each(c, &e->sessions) {
         map_put(&connections, (uint64_t)c->session, (void *)c);
@@ -65,8 +63,8 @@ static struct block_sessions find_sessions(const json_t *service, const struct a
         found.has_unknown |=
             e->sessions.listings[i].state == LISTING_PAUSED || e->sessions.listings[i].state == LISTING_FAILED;
 
-    for (size_t i = 0; i < e->trails.n; i++) {
-        const struct session_trail *trail = e->trails.all[i];
+    for (size_t i = 0; i < trails.n; i++) {
+        const struct session_trail *trail = trails.all[i];
         uint64_t id = (uint64_t)trail->session;
         if (map_del(&names, id))
             add_session(&found, (struct block_session){trail->session, trail, map_get(&connections, id)});
@@ -76,7 +74,7 @@ static struct block_sessions find_sessions(const json_t *service, const struct a
 
     map_free(&names);
     map_free(&connections);
-    json_decref(services);
+    free((void *)trails.all);
     return found;
 }
 
@@ -192,12 +190,13 @@ static void read_evidence(struct away_clients *e, struct cluster_handle *ensembl
             server->serving = false;
         }
         sessions_read(&e->sessions, &ensemble->cluster, &e->status);
+        e->processes = process_index_build(&e->sessions, &e->counts);
         return;
     }
 
     char *why = NULL;
     away_clients_free(e);
-    away_clients_read(e, ensemble, (struct client_word){.by = CLIENT_NONE}, BRIEF_RETURN_ANY, &why);
+    away_clients_read_for_services(e, ensemble, &why);
     free(why);
 }
 

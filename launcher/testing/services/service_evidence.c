@@ -1,7 +1,6 @@
 /* Assigns sessions to services, and decides which of them a fault has cut. */
 #include "launcher/testing/services/service_evidence.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,7 +11,7 @@
 #include "launcher/system/platform.h"
 #include "launcher/testing/clients/crashed_clients.h"
 #include "launcher/testing/clients/earlier_sessions.h"
-#include "launcher/testing/clients/selected_clients.h"
+#include "launcher/testing/clients/kept_evidence.h"
 #include "launcher/testing/services/service_returns.h"
 
 /* --- faults --- */
@@ -34,12 +33,34 @@ static bool is_detected(const struct incident *incident)
     return false;
 }
 
+/* For the verdict, each `reset` is a fault. It can belong to the incident of an outage that it ends. */
+static void add_resets(struct test_faults *faults, const struct events_log *log)
+{
+    int64_t op = 0;
+    for (const struct event_line *event = log->events; event < log->events + log->n_events; event++) {
+        if (event->run + 1 != log->n_runs || !event_is_of_reset(event) || FIELD(event, any_event, op) == op) continue;
+
+        op = FIELD(event, any_event, op);
+        faults->all[faults->n++] = (struct test_fault){event->at_us, xstrdup("a reset of the data"), .is_reset = true};
+    }
+}
+
+static int by_time(const void *a, const void *b)
+{
+    const struct test_fault *x = a, *y = b;
+    return (x->at_us > y->at_us) - (x->at_us < y->at_us);
+}
+
 static void find_faults(struct service_evidence *e)
 {
     const struct events_log *log = &e->away.log;
     struct incidents in;
     incidents_find(&in, log);
-    e->faults.all = xcalloc(in.n + 1, sizeof *e->faults.all);
+    e->faults.all = xcalloc(in.n + log->n_events + 1, sizeof *e->faults.all);
+
+    /* The deleted events can have reported the fault that has cut a session. */
+    if (log->pruned) e->faults.all[e->faults.n++] = (struct test_fault){1, .name = xstrdup("an earlier fault")};
+
     for (size_t i = 0; i < in.n; i++) {
         const struct incident *incident = &in.all[i];
         if (incident->run != &log->runs[log->n_runs - 1]) continue;
@@ -51,9 +72,23 @@ static void find_faults(struct service_evidence *e)
         }
         if (incident_is_fault(incident))
             e->faults.all[e->faults.n++] =
-                (struct test_fault){incident->at_us, fault_name(incident, log), is_detected(incident)};
+                (struct test_fault){incident->at_us, fault_name(incident, log), .is_detected = is_detected(incident)};
     }
     incidents_free(&in);
+
+    add_resets(&e->faults, log);
+    qsort(e->faults.all, e->faults.n, sizeof *e->faults.all, by_time);
+}
+
+/* `reset` has deleted the processes of the older sessions, so each service records whether one was unknown. */
+static int64_t last_unknown_us(const struct away_clients *away)
+{
+    int64_t last_us = 0;
+    for (size_t i = 0; i < away->trails.n; i++) {
+        const struct session_trail *trail = away->trails.all[i];
+        if (!trail->process && !trail->is_own && trail->last.connected_us > last_us) last_us = trail->last.connected_us;
+    }
+    return last_us < away->sessions.origin_us ? 0 : last_us;
 }
 
 void service_evidence_read(struct service_evidence *e, struct cluster_handle *ensemble)
@@ -61,10 +96,7 @@ void service_evidence_read(struct service_evidence *e, struct cluster_handle *en
     *e = (struct service_evidence){0};
     struct away_clients *away = &e->away;
     char *why = NULL;
-    away_clients_read(away, ensemble, (struct client_word){.by = CLIENT_NONE}, BRIEF_RETURN_ANY, &why);
-
-    /* A service belongs to its own test, which need not be the current one. */
-    away->sessions.test_began_us = 0;
+    away_clients_read_for_services(away, ensemble, &why);
 
     bool has_other_servers = away->counts.uncounted.n > 0 || away->status.voters > (int64_t)away->status.n;
     if (has_other_servers) {
@@ -74,6 +106,7 @@ void service_evidence_read(struct service_evidence *e, struct cluster_handle *en
     }
     e->is_blind = has_other_servers || platform_clients_problem();
     e->problem = why;
+    e->unknown_us = last_unknown_us(away);
     find_faults(e);
 }
 
@@ -96,7 +129,7 @@ enum client_access access_for_new_session(const struct cluster_status *status, c
 static bool is_alive(const struct sessions *sessions, const struct session_trail *trail)
 {
     if (sessions_of_leader(sessions)) return sessions_have_live(sessions, trail->session);
-    return !trail->closed_us && !trail->expired_us;
+    return !trail->closed_us && !trail->expired_us && trail->last.connected_us >= sessions->origin_us;
 }
 
 static bool is_used(const struct away_clients *away, const struct session_trail *trail)
@@ -129,10 +162,32 @@ static int64_t recorded_loss_us(const struct away_client *client)
     return trail->last.signalled_us ? trail->last.signalled_us : client->lost_us;
 }
 
+/* Returns the last fault that can have ended the connection of a client, or NULL. A reset only reveals the end of a
+ * connection that an earlier fault has blocked. */
+static const struct test_fault *fault_of(const struct service_evidence *e, const struct away_client *client)
+{
+    const struct test_fault *fault = test_fault_before(&e->faults, client->lost_us ? client->lost_us : INT64_MAX);
+    bool was_blocked = fault && fault->is_reset && client_hidden_us(&e->away, client, fault->at_us) != INT64_MAX;
+    return was_blocked && fault > e->faults.all ? fault - 1 : fault;
+}
+
+/* Returns true if a final reset excuses the loss of a session. That is so if the reset has cut it, or if its client has
+ * tried to reconnect while only the reset prevented that. */
+static bool is_excused(const struct service_facts *facts, const struct session_trail *trail,
+                       const struct test_fault *fault)
+{
+    if (!facts->final_reset_us) return false;
+
+    bool has_expired_before = trail->expired_us && trail->expired_us < facts->final_reset_us;
+    bool was_cut_by_reset = fault->at_us >= facts->final_reset_us;
+    return !has_expired_before && (was_cut_by_reset || trail->refused_us >= facts->final_reset_us);
+}
+
 /* Completes a session that is away, or that would be away if its process still existed. newest: pid -> the last session
  * of that process. */
 static void take_absence(struct service_session *one, const struct service_evidence *e,
-                         const struct away_client *client, bool has_exited, const struct map *newest)
+                         const struct service_facts *facts, const struct away_client *client, bool has_exited,
+                         const struct map *newest)
 {
     const json_t *endings = FIELD(e->away.log.flushed, result_line, endings);
     const struct client_key key = {one->id, client->pid, .is_strict = true};
@@ -144,8 +199,15 @@ static void take_absence(struct service_session *one, const struct service_evide
     }
 
     const struct session_trail *trail = client->trail;
-    const struct test_fault *fault = test_fault_before(&e->faults, client->lost_us ? client->lost_us : INT64_MAX);
+    const struct test_fault *fault = fault_of(e, client);
     if (!fault) return;
+
+    /* Without the reset, the service would still have this session, so it can replace an older one. */
+    if (is_excused(facts, trail, fault)) {
+        one->is_used |= !trail->is_withheld;
+        one->is_given_up = false;
+        return;
+    }
 
     /* A client that runs can also close its own connection, because the fault has delayed its replies. For a process
      * that has exited, the exit is the more likely cause. */
@@ -165,29 +227,39 @@ static void take_absence(struct service_session *one, const struct service_evide
     if (has_left && hidden_us < one->lost_us) one->lost_us = hidden_us;
 }
 
-/* Finds the sessions of the descendants of a keeper. */
-static void find_sessions(struct service_facts *facts, struct service_evidence *e, int64_t keeper, int64_t since_us)
+/* Returns the time from which the verdict watches for a crash that a final reset causes: the first new session, or at
+ * the latest the time that a library needs to reconnect. Returns 0 if the reset has ended no session. */
+static int64_t reaction_us(const struct service_facts *facts, struct trail_list trails)
+{
+    enum { REACTS_WITHIN_US = 1000 * US_PER_MS };
+    int64_t at_us = facts->reset_us + REACTS_WITHIN_US;
+    bool has_ended_one = false;
+    for (size_t i = 0; i < trails.n; i++) {
+        const struct session_trail *trail = trails.all[i];
+        has_ended_one |= trail->opened_us < facts->reset_us && !trail->closed_us;
+        if (trail->opened_us >= facts->reset_us && trail->opened_us < at_us) at_us = trail->opened_us;
+    }
+    return has_ended_one ? at_us : 0;
+}
+
+/* Finds the sessions of the descendants of the keeper. */
+static void find_sessions(struct service_facts *facts, struct service_evidence *e)
 {
     struct away_clients *away = &e->away;
-    char *pid = xasprintf("%" PRId64, keeper);
-    const struct client_word word = {CLIENT_BY_PROCESS, pid};
-    struct selected_clients selected;
-    selected_clients_find(&selected, word, &away->sessions, &away->counts);
-    away_clients_find(away, word);
+    int64_t since_us = FIELD(facts->service, status_service, spawned_us);
+    const struct trail_list trails = away_clients_trails_of(away, facts->service);
+    away_clients_find_among(away, trails);
 
     struct map by_id = {0}, newest = {0}, existing = {0};
-    struct service_session *all = xcalloc(away->trails.n + 1, sizeof *all);
+    struct service_session *all = xcalloc(trails.n + 1, sizeof *all);
     size_t n = 0;
-    bool has_unknown = false;
-    for (size_t i = 0; i < away->trails.n; i++) {
-        const struct session_trail *trail = away->trails.all[i];
+    for (size_t i = 0; i < trails.n; i++) {
+        const struct session_trail *trail = trails.all[i];
         if (trail->last.connected_us < since_us || trail->is_own) continue;
 
         /* A search of the connections can also find a process, but not after a fault has cut its connection. */
         const struct usage_item *process = trail->process;
-        bool is_replacement = map_get(&away->replacements, (uint64_t)trail->session) != NULL;
-        has_unknown |= !process;
-        if (!(process || is_replacement) || selected_clients_match(&selected, trail->session) != MATCH_YES) continue;
+        if (!process && !map_get(&away->replacements, (uint64_t)trail->session)) continue;
 
         all[n] = (struct service_session){.id = trail->session,
                                           .timeout_ms = trail->timeout_ms,
@@ -205,7 +277,7 @@ static void find_sessions(struct service_facts *facts, struct service_evidence *
     for (size_t i = 0; i < away->n + away->n_exited; i++) {
         const struct away_client *client = i < away->n ? &away->all[i] : &away->exited[i - away->n];
         struct service_session *one = map_get(&by_id, (uint64_t)client->trail->session);
-        if (one) take_absence(one, e, client, i >= away->n, &newest);
+        if (one) take_absence(one, e, facts, client, i >= away->n, &newest);
     }
 
     /* The verdict counts the sessions itself, so it also needs those that seem to have a successor. */
@@ -215,22 +287,21 @@ static void find_sessions(struct service_facts *facts, struct service_evidence *
 
         one->seems_replaced = true;
         bool has_exited = request_counts_has_exited(&away->counts, client->trail->process);
-        take_absence(one, e, client, has_exited, &newest);
+        take_absence(one, e, facts, client, has_exited, &newest);
     }
 
     facts->sessions = all;
     facts->n_sessions = n;
     facts->back_us = away->last_back_us;
+    if (facts->final_reset_us && reaction_us(facts, trails) > facts->back_us)
+        facts->back_us = reaction_us(facts, trails);
 
-    /* `reset` deletes the records of the old sessions, so the first new session is the return. */
-    if (n > 0 && facts->reset_us > since_us && all[0].opened_us > facts->back_us) facts->back_us = all[0].opened_us;
-
+    bool has_unknown = e->unknown_us >= since_us || FIELD(facts->service, status_service, had_unknown);
     facts->knows_processes = n > 0 || !has_unknown;
     map_free(&by_id);
     map_free(&newest);
     map_free(&existing);
-    selected_clients_free(&selected);
-    free(pid);
+    free((void *)trails.all);
 }
 
 /* Returns the time by which a server of the service will have detected that it has no leader or no quorum. Returns 0
@@ -273,7 +344,7 @@ static bool has_blocked_process(const struct away_clients *away, const json_t *s
     return is_blocked;
 }
 
-struct service_facts service_evidence_of(struct service_evidence *e, const json_t *service)
+struct service_facts service_evidence_of(struct service_evidence *e, const json_t *service, bool ends_test)
 {
     const struct away_clients *away = &e->away;
     struct service_facts facts = {
@@ -287,10 +358,10 @@ struct service_facts service_evidence_of(struct service_evidence *e, const json_
         .outage_us = e->outage_end_us > FIELD(service, status_service, spawned_us) ? e->outage_us : 0,
         .has_disconnected = away->sessions.disconnected.n > 0,
         .reset_us = away->sessions.origin_us,
+        .final_reset_us = ends_test ? FIELD(service, status_service, final_reset_us) : 0,
         .changed_us = e->changed_us};
-    if (!e->is_blind && !e->problem)
-        find_sessions(&facts, e, FIELD(service, status_service, keeper), FIELD(service, status_service, spawned_us));
-    facts.cut_by_us = find_coming_cut(e, &facts);
+    if (!e->is_blind && !e->problem) find_sessions(&facts, e);
+    if (FIELD_HAS(service, status_service, pid)) facts.cut_by_us = find_coming_cut(e, &facts);
     return facts;
 }
 

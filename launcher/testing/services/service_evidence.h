@@ -11,6 +11,7 @@ struct service_evidence {
     struct test_faults faults;
     int64_t changed_us;
     int64_t outage_us, outage_end_us; /* of the last outage that has ended */
+    int64_t unknown_us;               /* the last start of a connection whose process is unknown, or 0 */
     bool is_blind;                    /* the processes of all sessions are unknown */
     char *problem;                    /* why no verdict about sessions is possible although it should be, or NULL */
 };
@@ -20,8 +21,8 @@ void service_evidence_read(struct service_evidence *e, struct cluster_handle *en
 void service_evidence_free(struct service_evidence *e);
 
 /* Returns the facts about a service, which is a struct status_service. They borrow from the evidence. The caller frees
- * `sessions`. */
-struct service_facts service_evidence_of(struct service_evidence *e, const json_t *service);
+ * `sessions`. ends_test: the verdict is that of the test, so a final `reset` is no fault (service_verdict.h). */
+struct service_facts service_evidence_of(struct service_evidence *e, const json_t *service, bool ends_test);
 
 /* Returns whether a server would accept a new client. endings: as for client_access_of(). */
 enum client_access access_for_new_session(const struct cluster_status *status, const json_t *endings);

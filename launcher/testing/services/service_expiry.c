@@ -16,33 +16,26 @@ enum {
 };
 
 /* Adds the live sessions of one service. Its name need not be unique among the services of a test. */
-static void add_sessions(json_t *found, const json_t *service, struct sessions sessions,
-                         const struct request_counts *counts)
+static void add_sessions(json_t *found, const json_t *service, const struct sessions *sessions,
+                         const struct process_index *recorded, const struct process_index *connected)
 {
-    json_t *services = json_pack("[O]", service);
-    sessions.services = services;
-    const struct client_word word = {CLIENT_BY_SERVICE, FIELD(service, status_service, name)};
-    struct client_processes processes = client_processes_find(word, &sessions, counts);
+    struct map own = {0}, present = {0};
+    process_index_find(recorded, service, &own, service);
+    process_index_find(connected, service, &present, service);
 
     /* The present connection decides, because another process can have resumed a session of the service. */
-    struct map own = {0};
-    usage_each(process, &counts->processes) {
-        bool is_own = client_processes_contain(&processes, process->number, "");
-        if (is_own && sessions_have_live(&sessions, process->session)) map_put(&own, (uint64_t)process->session, &own);
-    }
-    connections_each(c, &sessions) {
-        if (client_processes_contain(&processes, c->pid, ""))
-            map_put(&own, (uint64_t)c->session, &own);
-        else if (c->pid)
-            map_del(&own, (uint64_t)c->session);
-    }
+    connections_each(c, sessions)
+        if (c->pid) map_del(&own, (uint64_t)c->session);
 
     size_t at = 0;
     for (const struct map_slot *slot; (slot = map_next(&own, &at));)
+        if (sessions_have_live(sessions, (int64_t)slot->key)) map_put(&present, slot->key, slot->value);
+
+    at = 0;
+    for (const struct map_slot *slot; (slot = map_next(&present, &at));)
         json_array_append_new(found, hex_json((int64_t)slot->key));
     map_free(&own);
-    client_processes_free(&processes);
-    json_decref(services);
+    map_free(&present);
 }
 
 /* The sessions of some services at one moment. */
@@ -62,11 +55,15 @@ static struct found_sessions find_sessions(struct cluster_handle *ensemble, cons
     request_counts_read_clients(&counts, ensemble->cluster.dir);
 
     struct found_sessions found = {json_array(), .has_apache = counts.uncounted.n > 0};
+    struct process_index recorded = process_index_build(&listed, &counts);
+    struct process_index connected = process_index_build(&listed, &(struct request_counts){.ancestors = counts.ancestors});
     for (size_t i = 0; i < json_array_size(services); i++)
-        add_sessions(found.ids, json_array_get(services, i), listed, &counts);
+        add_sessions(found.ids, json_array_get(services, i), &listed, &recorded, &connected);
     servers_each(server, &status)
         found.has_quorum |= server->id == status.leader && server->serving && server->reach >= status.votes.needed;
 
+    process_index_free(&recorded);
+    process_index_free(&connected);
     request_counts_free(&counts);
     sessions_free(&listed);
     json_decref(end);

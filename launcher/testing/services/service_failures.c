@@ -99,25 +99,34 @@ static bool has_failure_of(const struct service_results *results, const json_t *
     return false;
 }
 
-void service_failures_print(const struct globals *g, const struct service_results *printed)
+static void print_failures(struct cluster_handle *ensemble, const struct service_results *printed)
 {
-    struct cluster_handle ensemble;
-    if (cluster_handle_locate(&ensemble, g) != 0) return;
-
-    json_t *exited = list_exited(&ensemble);
+    json_t *exited = list_exited(ensemble);
     for (size_t i = 0; i < json_array_size(exited); i++) {
         const json_t *service = json_array_get(exited, i);
-        char *text = find_failure(&ensemble, service);
+        char *text = find_failure(ensemble, service);
         if (!text) continue;
 
         struct bytes line = {0};
         service_put_headline(&line, text);
         if (!has_failure_of(printed, service)) terminal_line(stderr, "pseudo-cluster: %s", bytes_text(&line));
-        note_reported(ensemble.cluster.dir, service);
+        note_reported(ensemble->cluster.dir, service);
         bytes_free(&line);
         free(text);
     }
     json_decref(exited);
+}
+
+void services_after_condition(const struct globals *g, int exit, const struct service_results *printed)
+{
+    struct cluster_handle ensemble;
+    bool has_failed = exit == EXIT_FAILED || exit == EXIT_TIMEOUT;
+    if ((exit != EXIT_DONE && !has_failed) || cluster_handle_locate(&ensemble, g) != 0) return;
+
+    json_t *request = OBJECT(any_request, (cmd, "test-continues"), (timeout_ms, ANSWER_WITHIN_MS));
+    json_t *end = cluster_handle_request(&ensemble, request, NULL);
+    if (has_failed && FIELD_OR(end, result_line, exit, EXIT_FAILED) == EXIT_DONE) print_failures(&ensemble, printed);
+    json_decref(end);
     cluster_handle_close(&ensemble);
 }
 

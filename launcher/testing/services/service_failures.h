@@ -4,9 +4,10 @@
 
 #include "launcher/testing/services/service_wait.h"
 
-/* Prints a line for each such service to standard error. printed: the results that the command has printed already, or
- * NULL. All these failures then count as reported. */
-void service_failures_print(const struct globals *g, const struct service_results *printed);
+/* Completes a `wait` or an `assert` that has this exit code. It records that the test has continued after an earlier
+ * `reset` (rule 8 of service_verdict.h). After a failure, it prints a line for each such service to standard error, and
+ * these failures count as reported. printed: the results that the command has printed already, or NULL. */
+void services_after_condition(const struct globals *g, int exit, const struct service_results *printed);
 
 /* The state between the calls of service_failure_decides(). Zero-initialised is valid. */
 struct failure_lookout {

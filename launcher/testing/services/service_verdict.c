@@ -302,7 +302,8 @@ static struct service_verdict judge_check(const struct service_facts *f, struct 
 {
     enum service_state state = service_state_of(f->service);
     bool is_due = FIELD(f->service, status_service, can_check) && (state == SERVICE_RUNNING || state == SERVICE_EXITED);
-    if (!is_due || f->check == HEALTH_PASSED) return (struct service_verdict){FINDING_PASSED, .is_final = true};
+    if (!is_due || f->final_reset_us || f->check == HEALTH_PASSED)
+        return (struct service_verdict){FINDING_PASSED, .is_final = true};
 
     if (f->access == ACCESS_BLOCKED || f->has_blocked_process) return watch_blocked(f, watch);
     watch->blocked_us = 0;

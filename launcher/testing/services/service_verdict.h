@@ -11,6 +11,8 @@
  * 5. With --lazy, or if the processes of sessions are unknown, only statuses and signals count.
  * 6. Then the check must succeed, if the service runs or has exited by itself, and a server accepts it.
  * 7. The rules 2 to 6 wait for the end of each fault with --for.
+ * 8. A reset is a fault that cuts all sessions. If it is the last command of a test, the services of that test are
+ *    judged only by the earlier faults and by crashes. Their check does not run, because their data are gone.
  *
  * All times are by the clock of events. */
 #ifndef LAUNCHER_SERVICE_VERDICT_H
@@ -26,6 +28,7 @@ struct test_fault {
     char *name; /* for messages: "`kill leader`" */
 
     bool is_detected; /* no command has caused it, so at_us can be later than its effect */
+    bool is_reset;    /* `reset`, or an `import` that restarts the servers */
 };
 
 /* The faults of the present run, the oldest first. */
@@ -79,6 +82,7 @@ struct service_facts {
     size_t n_sessions;
     int64_t back_us;  /* when the last of them was back; 0 if none has been away */
     int64_t reset_us; /* the last `up` or `reset`, which has ended all earlier sessions; 0 if it is unknown */
+    int64_t final_reset_us; /* the start of the reset of rule 8, or 0 */
 
     /* For the case that the processes are unknown. */
     bool has_disconnected; /* any live session lacks a connection */

@@ -123,7 +123,7 @@ static bool judge_one(struct judging *j, size_t at, struct service_evidence *e, 
     if (event_us != one->event_us) service_check_clear(&one->check);
     one->event_us = event_us;
 
-    struct service_facts facts = service_evidence_of(e, service);
+    struct service_facts facts = service_evidence_of(e, service, j->wait->ends);
     facts.awaits_for = awaits_for;
     facts.check = one->check.state;
     struct service_verdict v = service_judge(&facts, &one->watch);
@@ -146,7 +146,7 @@ static bool judge_one(struct judging *j, size_t at, struct service_evidence *e, 
 
     if (is_final && !facts.knows_processes && !e->problem)
         j->results.note = "only the statuses and signals of services were checked. The processes of sessions are "
-                          "unknown, as with Apache ZooKeeper, gVisor or macOS, or after `reset`";
+                          "unknown, as with Apache ZooKeeper, gVisor or macOS";
     free((void *)facts.sessions);
     return is_final;
 }

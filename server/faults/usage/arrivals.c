@@ -128,8 +128,9 @@ static void record_client(struct arrivals *all, struct arrival *a, const struct 
     a->is_recorded = true;
     if (a->kind == ARRIVAL_OWN) record_own(all->counts, a->session);
     if (a->job.query.owner.pid) {
-        record_process(all->counts, a->session, &a->job.query.owner);
+        /* In this order, a reader that finds the process also finds its ancestors. */
         record_ancestors(all, a->job.query.owner.pid);
+        record_process(all->counts, a->session, &a->job.query.owner);
     }
     if (conn) link_at(all, a->id)->owner = a->job.query.owner;
 }

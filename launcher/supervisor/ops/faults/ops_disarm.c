@@ -55,7 +55,11 @@ void op_assign_to_test(struct op *o, const json_t *request)
 {
     const char *test = FIELD(request, any_request, test);
     bool has_owner = o->fault || strcmp(o->name, "keep") == 0;
-    if (!*test || !has_owner || FIELD(request, heal_request, armed)) return;
+    if (FIELD(request, heal_request, armed)) return;
+
+    /* Only the commands that change the ensemble send their command line. */
+    if (has_owner || *o->line) services_set_final_reset(o->supervisor, 0);
+    if (!*test || !has_owner) return;
 
     o->test = xstrdup(test);
     json_array_append_new(FIELD(period_of_test(o), fault_period, requests_us), json_integer(o->since_us));
@@ -147,7 +151,12 @@ static void claim_services(struct op *o)
     json_t *ids = NULL;
     services_each(service, o->supervisor)
     {
-        if (service->is_claimed || !cancels(o, service->spawned_us)) continue;
+        if (service->is_claimed) continue;
+        if (!cancels(o, service->spawned_us)) {
+            service->is_shared = true;
+            continue;
+        }
+
         if (!ids) ids = json_array();
         json_array_append_new(ids, json_integer(service->id));
         service->is_claimed = true;

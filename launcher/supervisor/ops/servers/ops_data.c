@@ -11,6 +11,7 @@
 #include "launcher/supervisor/process/control.h"
 #include "launcher/supervisor/process/first_leader.h"
 #include "launcher/supervisor/process/outage.h"
+#include "launcher/supervisor/services/services.h"
 #include "launcher/system/text.h"
 #include "launcher/znodes/saves.h"
 #include "os/clock.h"
@@ -91,6 +92,7 @@ static bool install(void *arg, char **why)
 
     first_leader_begin(s, s->cluster->quorum.voters);
     losses_after_reset(s, r->continues ? LEDGER_DATA_CONTINUED : LEDGER_DATA_RESET);
+    kept_sessions_save_counts(s);
     usage_clear(s);
     *s->sides = (struct lineage_sides){0};
     outage_begin(s, o->since_us);
@@ -105,6 +107,7 @@ static void replace_data(struct op *o)
     const char *name = FIELD(o->request, reset_request, name);
     r->phase = RESET_KILLING;
     o->since_us = clock_us();
+    services_set_final_reset(s, *name == '.' ? 0 : o->since_us);
     forks_begin(s, s->n);
     op_headline(o, "reset to %s", !*name ? "the empty state" : *name == '.' ? "the imported data" : name);
     for (size_t i = 0; i < s->n; i++) {

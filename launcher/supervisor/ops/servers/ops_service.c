@@ -6,6 +6,8 @@
  *   reset-restarts  does the same, after each keeper has reset the count of --restart
  *   end-services    ends services, and lists them for the last time
  *   mark-service    records that a service is ready, that a fault prevents its session, or that its exit was reported
+ *   kept-sessions   lists the evidence about the sessions of all services (services/kept_sessions.h)
+ *   test-continues  records that `wait` or `assert` has run, so that no earlier `reset` is the last command
  *   check-service   runs the check of a service once. The check is cancelled if the command leaves */
 #include <stdlib.h>
 #include <string.h>
@@ -252,11 +254,13 @@ static bool listing_done(struct op *o)
     services_each(service, o->supervisor)
     {
         if (!is_requested(o, service)) continue;
-        json_array_append_new(all,
-                              FIELDS_SET(service_json(service), status_service, (events, json_copy(service->events)),
-                                         (spawned_us, service->spawned_us), (due_us, service->due_us),
-                                         (replaced, service->is_replaced), (can_check, service_can_check(service)),
-                                         (was_forced, service->was_forced)));
+        json_t *row = FIELDS_SET(service_json(service), status_service, (events, json_copy(service->events)),
+                                 (spawned_us, service->spawned_us), (due_us, service->due_us),
+                                 (replaced, service->is_replaced), (can_check, service_can_check(service)),
+                                 (was_forced, service->was_forced));
+        FIELDS_SET(row, status_service, (had_unknown, service->sessions.has_unknown),
+                   (final_reset_us, service->is_shared ? 0 : service->final_reset_us));
+        json_array_append_new(all, row);
         if (is_final(o) && !service->keeper) service_remove(service);
     }
     FIELDS_SET(o->fields, result_line, (services, all), (endings, endings_json(o->supervisor)));
@@ -269,6 +273,22 @@ static char *listing_missing(const struct op *o)
     return service ? xasprintf("the keeper process %ld of service %s does not respond", (long)service->keeper_pid,
                                service_name(service))
                    : NULL;
+}
+
+/* --- kept-sessions, test-continues --- */
+
+static bool begin_kept_sessions(struct op *o, const json_t *request)
+{
+    json_t *kept = kept_sessions_json(o->supervisor, FIELD(request, kept_sessions_request, events));
+    FIELD_SET(o->fields, kept_sessions_answer, kept, kept);
+    return true;
+}
+
+static bool begin_test_continues(struct op *o, const json_t *request)
+{
+    (void)request;
+    services_set_final_reset(o->supervisor, 0);
+    return true;
 }
 
 /* --- mark-service --- */
@@ -356,5 +376,7 @@ const struct op_type service_ops[] = {
     {"reset-restarts", begin_listing, listing_done, .flags = VERB_QUIET | VERB_ALWAYS, .missing = listing_missing},
     {"check-service", begin_check, check_done, .flags = VERB_QUIET | VERB_ALWAYS,
      .state_size = sizeof(struct check_turn), .missing = check_missing, .drop = drop_check},
+    {"kept-sessions", begin_kept_sessions, op_at_once, .flags = VERB_QUIET | VERB_ALWAYS | VERB_FOREIGN},
+    {"test-continues", begin_test_continues, op_at_once, .flags = VERB_QUIET | VERB_ALWAYS | VERB_FOREIGN},
     {"mark-service", begin_mark, op_at_once, .flags = VERB_QUIET | VERB_ALWAYS},
     {0}};
