@@ -123,8 +123,7 @@ class Npm(user_project.Case):
         self.assert_providers(self.shell("node --test --test-reporter=tap always.mjs", status=1), "not ok .*")
 
     def test_node_test(self):
-        has_option = "--test-concurrency" in self.shell("node --help")
-        self.assert_passes(client_example("node", "js"), ".node.mjs", "node --test", "--test-concurrency=2" if has_option else "", r"pass %d\n")
+        self.assert_passes(client_example("node", "js"), ".node.mjs", "node --test", "--test-concurrency=2", r"pass %d\n")
         shared = on_shared_ensemble("import {test, before as beforeAll, beforeEach, afterEach, after as afterAll} from 'node:test'")
         self.assert_forms(self.run_forms([client_example("node", "js"), shared], ".node.mjs", "node --test --test-reporter=tap"), "not ok .*", sets=2)
         self.write("explored.mjs", ADD_JOB + "import test from 'node:test'\nimport {explore} from 'pseudo-cluster'\n"

@@ -1,5 +1,5 @@
 // Marks the phases of `node --test` and Mocha for `pseudo-cluster explore`. Each Node.js process of the command loads this file at its start.
-const { AsyncResource, createHook } = require("async_hooks");
+const { createHook } = require("async_hooks");
 const { appendFileSync } = require("fs");
 const Module = require("module");
 
@@ -31,9 +31,8 @@ function markScopes(resource) {
   };
 }
 
-// In Node.js 26, a test has its own runInAsyncScope(). An earlier version may ignore trackPromises, and a hook would then change each promise.
-if (parseInt(process.versions.node) < 26) markScopes(AsyncResource.prototype);
-else createHook({ trackPromises: false, init: (_id, type, _trigger, resource) => type === "Test" && markScopes(resource) }).enable();
+// Each test has its own runInAsyncScope().
+createHook({ trackPromises: false, init: (_id, type, _trigger, resource) => type === "Test" && markScopes(resource) }).enable();
 
 // Mocha runs them with Runnable.run(), and its main module exports that class. Any other structure stays unchanged, and the summary reports a test without
 // marks.
