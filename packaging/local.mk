@@ -26,7 +26,7 @@ nobase_dist_pkgdata_DATA = \
 	fixtures/node/pseudo-cluster.d.mts fixtures/node/pseudo-cluster.mjs \
 	fixtures/pytest/pseudo_cluster_explore.py fixtures/pytest/pseudo_cluster_kazoo.py \
 	fixtures/pytest/pytest_pseudo_cluster.py fixtures/pytest/pytest_pseudo_cluster.pyi \
-	fixtures/rust/Cargo.toml fixtures/rust/src/explore.rs fixtures/rust/src/lib.rs \
+	fixtures/rust/Cargo.toml fixtures/rust/src/explore.rs fixtures/rust/src/lib.rs fixtures/rust/src/runs.rs \
 	fixtures/rust/src/typed/conditions.rs fixtures/rust/src/typed/generated.rs fixtures/rust/src/typed/mod.rs fixtures/rust/src/typed/words.rs
 
 # Apache ZooKeeper's and Kafka's scripts, which start our programs. They are in a folder of their own, because their packages install the same names.

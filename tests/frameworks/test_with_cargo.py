@@ -67,6 +67,14 @@ class Cargo(user_project.Case):
             self.write(name, text)
         self.assertIn("ok. 1 passed", self.shell("cargo test --test worker"))
 
+    def test_tokio(self):
+        """Has a project of its own, because the features of the client differ. It reuses the compiled dependencies."""
+        heading = "Async tests"
+        self.shell("cargo new --vcs none --lib ../async_service")
+        self.write("../async_service/src/lib.rs", "#[cfg(test)]\nmod tests {\n%s}\n" % example("rust", "rust", heading))
+        steps = f"cargo add --dev --path {self.clone}/fixtures/rust\n" + example("rust", "sh", heading)
+        self.assertIn("ok. 1 passed", self.shell(f"cd ../async_service\n{steps}cargo test --lib --target-dir {self.folder}/target"))
+
     def test_green_and_red(self):
         self.assert_forms(self.shell("cargo test --test example _form_", status=101), r"^---- \w*", sets=2)
 

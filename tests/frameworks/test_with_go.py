@@ -44,6 +44,16 @@ func provide(t *testing.T, isFaulty bool) {
     ensemble.Await().UntilClientsWithSession(client.SessionID())
 }
 """
+LIBRARY_TEST = """package e2e
+
+import ("testing"; "example.org/pseudocluster/zktest"; "example.test/library")
+
+func TestLibrary(t *testing.T) { zktest.Start(t, library.Servers).Expect().Serving().IsEqualTo(1) }
+"""
+
+
+def readme_command(start):
+    return re.search(f"`({start}[^`]*)`", (user_project.TOP / "fixtures/go/README.md").read_text())[1]
 
 
 @harness.peers
@@ -86,6 +96,18 @@ class Go(user_project.Case):
 
     def test_explored(self):
         self.assertRegex(self.shell("go test -vet=off -run 'AddsOneJob/create_/job#:reply'", status=1), r"FAIL: .*create_/job#:reply")
+
+    def test_the_users_of_a_library_can_tidy_their_modules(self):
+        library, user = self.root / "library", self.root / "user"
+        self.write("../library/library.go", "package library\n\nconst Servers = 1\n")
+        steps = replaced(example("go", "sh", "Libraries"), "/path/to/pseudo-cluster", str(self.clone))
+        self.shell(f"cd {library}; go mod init example.test/library\n{steps}")
+        self.write("../library/e2e/library_test.go", LIBRARY_TEST)
+        self.assertIn("ok ", self.shell(f"cd {library}; export GOFLAGS=-vet=off; {readme_command('go mod tidy -C')}"))
+
+        self.write("../user/user.go", 'package user\n\nimport _ "example.test/library"\n')
+        self.shell(f"cd {user}; go mod init user; go mod edit -replace example.test/library=../library; GOPROXY=off go mod tidy")
+        self.assertNotIn("pseudocluster", (user / "go.mod").read_text())
 
     @harness.nightly
     def test_trimpath(self):

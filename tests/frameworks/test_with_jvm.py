@@ -51,8 +51,8 @@ class LeakTest {
 KOTLIN = """
 fun main() = pseudocluster.Ensemble.start(1).use { zk ->
     zk.expect().requests("/a").during { zk.verb("cli", "create", "/a") }.isEqualTo(1)
-    zk.expectRequests({ }, "=", 0)
-    println("requests: " + zk.countRequests({ zk.verb("cli", "set", "/a", "x") }, "/a"))
+    zk.expect().requests().during { }.isZero()
+    println("requests: " + zk.expect().requests("/a").during { zk.verb("cli", "set", "/a", "x") }.count())
 }
 """
 
