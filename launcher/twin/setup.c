@@ -85,11 +85,20 @@ static int read_data(struct twin_setup *setup, const struct hosts *hosts, const 
     setup->left_out = d.left_out;
     setup->unreadable = d.unreadable;
     setup->masked = d.masked;
-    if (d.masked.n > 0)
-        twin_note(&setup->twin, TWIN_DIFFERS, xstrdup(d.masked.path),
-                  xasprintf("%zu masked ACL%s", d.masked.n, plural(d.masked.n)), xstrdup("world:anyone:cdrwa"),
-                  "no password matches a masked digest, so these znodes get the open ACL; to copy their ACLs, read the "
-                  "original with --auth and the permission ADMIN");
+
+    const size_t opened = d.masked.n - d.masked.n_closed, closed = d.masked.n_closed;
+    if (opened > 0)
+        twin_note(
+            &setup->twin, TWIN_DIFFERS, xstrdup(d.masked.opened_path),
+            xasprintf("%zu masked ACL%s", opened, plural(opened)), xstrdup("world:anyone:cdrwa"),
+            "no password matches a masked digest, so the znodes that the world may read get the open ACL; to copy "
+            "their ACLs, read the original with --auth and the permission ADMIN");
+    if (closed > 0)
+        twin_note(
+            &setup->twin, TWIN_DIFFERS, xstrdup(d.masked.closed_path),
+            xasprintf("%zu masked ACL%s", closed, plural(closed)), xstrdup("closed to the world"),
+            "no password matches a masked digest, so only the digest credentials of --auth get the permissions of "
+            "these entries; to copy the ACLs, read the original with --auth and the permission ADMIN");
     return 0;
 }
 
@@ -198,7 +207,8 @@ static void put_data(struct bytes *b, const struct twin_setup *setup)
     if (setup->masked.n > 0) {
         bytes_printf(b, "; ");
         masked_acls_put(b, &setup->masked);
-        bytes_printf(b, " (give credentials with --auth)");
+        bytes_printf(b, ": %zu opened, %zu kept closed (give credentials with --auth)",
+                     setup->masked.n - setup->masked.n_closed, setup->masked.n_closed);
     }
     bytes_u8(b, '\n');
 }
@@ -218,7 +228,7 @@ struct twin_origin {
 
 /* The field `data`. */
 struct twin_data_object {
-    int64_t znodes, left_out, unreadable, masked_acls;
+    int64_t znodes, left_out, unreadable, masked_acls, closed_acls;
     const char *from;
 };
 
@@ -230,7 +240,8 @@ json_t *twin_setup_json(const struct twin_setup *setup)
     free(source);
     if (setup->data_name) {
         data = OBJECT(twin_data_object, (znodes, setup->znodes), (left_out, setup->left_out),
-                      (unreadable, setup->unreadable), (masked_acls, setup->masked.n));
+                      (unreadable, setup->unreadable), (masked_acls, setup->masked.n),
+                      (closed_acls, setup->masked.n_closed));
         FIELD_SET(data, twin_data_object, from, setup->data_name);
     }
     FIELD_SET(all, twin_origin, data, data);
@@ -249,6 +260,10 @@ int twin_setup_prepare(struct twin_setup *setup, struct cluster *c)
     if (!exit) exit = read_original(setup, &o, &s, &why);
     if (!exit && !twin_plan(&setup->twin, &o, &c->topology, &why)) exit = EXIT_REFUSED;
     if (!exit) twin_plan_client_ports(&setup->twin, &o, &c->topology, setup->engine);
+    if (!exit && setup->masked.n_closed > 0) {
+        const struct setting *hash = setting_map_find(&c->topology.settings, "DigestAuthenticationProvider.digestAlg");
+        masked_acls_grant(&s, &setup->auth, hash ? hash->value : NULL);
+    }
     if (!exit && s.tree) exit = store_data(setup, c, &s, &why);
     interrupt_release();
     original_free(&o);

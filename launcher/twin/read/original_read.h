@@ -35,7 +35,7 @@ struct original_data {
     /* Result */
     char *name; /* the source of the data; the caller frees it */
     size_t left_out, unreadable;
-    struct masked_acls masked; /* these znodes have got the open ACL; the caller frees it */
+    struct masked_acls masked; /* the result of masked_acls_open(); the caller frees it */
     bool is_from_client;       /* a client may have read the znodes, so their ACLs may be masked */
 };
 
