@@ -495,6 +495,18 @@ static int highest_first(const void *a, const void *b)
     return x < y ? 1 : x > y ? -1 : 0;
 }
 
+/* Returns the highest zxid that the logs of a quorum reach, or 0. Sorts the logs. */
+static int64_t quorum_reach(const struct sources *s, struct voter_log *logs, size_t n)
+{
+    qsort(logs, n, sizeof *logs, highest_first);
+    member_set have = 0;
+    for (size_t i = 0; i < n; i++) {
+        have |= logs[i].whose;
+        if (is_quorum(&s->quorum, have)) return logs[i].zxid;
+    }
+    return 0;
+}
+
 int64_t sources_agreed(const struct sources *s, int64_t epoch)
 {
     struct voter_log last[MEMBERS_MOST];
@@ -506,13 +518,27 @@ int64_t sources_agreed(const struct sources *s, int64_t epoch)
         if (disk_is_known(&disk) && disk.extent.current_epoch == epoch)
             last[n++] = (struct voter_log){member_bit((int)i), disk.extent.last};
     }
-    qsort(last, n, sizeof *last, highest_first);
-    member_set have = 0;
-    for (size_t i = 0; i < n; i++) {
-        have |= last[i].whose;
-        if (is_quorum(&s->quorum, have)) return last[i].zxid;
+    return quorum_reach(s, last, n);
+}
+
+/* Returns a zxid above which no write has been acknowledged until now. Usually it equals sources_agreed(). It is higher
+ * while the servers change their epoch, and if a disk that is damaged, emptied or abandoned may have completed a
+ * quorum.
+ */
+static int64_t acknowledged_at_most(const struct sources *s)
+{
+    struct voter_log last[MEMBERS_MOST];
+    for (size_t i = 0; i < s->n; i++) {
+        const member_set bit = member_bit((int)i);
+        const struct disk_summary disk = disk_summarize(place_of(&s->list[i]));
+        bool is_emptied = disk.extent.last == 0 && disk.extent.current_epoch <= 0;
+        bool is_evidence = disk_is_known(&disk) && !is_emptied && !(s->abandoned & bit);
+        last[i] = (struct voter_log){bit, is_evidence ? disk.extent.last : INT64_MAX};
     }
-    return 0;
+
+    /* A follower can lose an acknowledged write, for example in a power failure without fsync. */
+    const int64_t reach = quorum_reach(s, last, s->n);
+    return reach > s->last_write_zxid ? reach : s->last_write_zxid;
 }
 
 void source_free(struct source *s)
@@ -621,6 +647,34 @@ int state_read(struct state *s, const struct source *from, int64_t at, char **wh
     progress_end();
     if (s->unlogged) warn_of_missing_log(s, from);
     return exit;
+}
+
+static bool has_running_server(const struct sources *s)
+{
+    struct candidate all[MEMBERS_MOST];
+    read_roles(s, all);
+    for (size_t i = 0; i < s->n; i++)
+        if (!all[i].down) return true;
+    return false;
+}
+
+int state_read_committed(struct state *s, const struct sources *all, const struct source *from, char **why)
+{
+    int64_t end = all->n > 1 ? acknowledged_at_most(all) : INT64_MAX;
+    int exit = state_read(s, from, STATE_NEWEST, why);
+    if (exit || s->zxid <= end) return exit;
+
+    /* While clients write, a quorum has usually logged the rest during the read, so no second read is needed. */
+    const struct store_extent *e = &s->disk.summary.extent;
+    const int64_t bounds[] = {sources_agreed(all, e->current_epoch), e->committed, e->oldest};
+    for (size_t i = 0; i < sizeof bounds / sizeof *bounds; i++)
+        if (bounds[i] > end) end = bounds[i];
+
+    /* The next start of a stopped ensemble can commit the whole log. */
+    if (s->zxid <= end || !has_running_server(all)) return 0;
+
+    state_free(s);
+    return state_read(s, from, end, why);
 }
 
 void state_free(struct state *s)

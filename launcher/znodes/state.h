@@ -117,6 +117,9 @@ enum { STATE_NEWEST = DISK_NEWEST };
 int state_read(struct state *s, const struct source *from, int64_t at, char **why);
 /* Does the same for files, but leaves the report of `unlogged` and the progress line to the caller. */
 int state_read_files(struct state *s, const struct source *from, int64_t at, char **why);
+/* Reads the newest state of `from`, which sources_newest() has chosen. While the ensemble runs, the state ends before
+ * the transactions that no quorum has logged. It contains each write that was acknowledged before the call. */
+int state_read_committed(struct state *s, const struct sources *all, const struct source *from, char **why);
 void state_free(struct state *s);
 /* Returns true if the client may not read this znode. Its data, ACL and children are then unknown. */
 bool state_unreadable(const struct state *s, const struct znode *n);

@@ -9,6 +9,7 @@
 
 #include "base/text/utf8.h"
 #include "base/xalloc.h"
+#include "client/shell/terminal.h"
 #include "launcher/cli/command.h"
 #include "launcher/cli/path_operand.h"
 #include "launcher/protocol/fields.h"
@@ -82,8 +83,12 @@ static int export(const struct globals *g, const struct export_options *opts, co
     if (!exit && n_masked > 0) warn_of_masked_acls(&masked);
     masked_acls_free(&masked);
     if (exit) return talk_fail(exit, why);
-    if (file && strcmp(file, "-") == 0) return EXIT_DONE;
-    if (g->json) {
+
+    /* Standard output contains the export, so a summary goes to standard error, and only if it reports a gap. */
+    bool is_piped = file && strcmp(file, "-") == 0, has_changed = s->remote && s->read_from != s->zxid;
+    if (is_piped && !left_out && !s->n_unreadable && !has_changed) return EXIT_DONE;
+
+    if (g->json && !is_piped) {
         json_t *line =
             OBJECT(export_result, (file, file ? file : opts->apache), (zxid, s->zxid), (from, from->name), (znodes, n),
                    (ephemerals_left_out, left_out), (unreadable_left_out, s->n_unreadable), (masked_acls, n_masked));
@@ -93,6 +98,7 @@ static int export(const struct globals *g, const struct export_options *opts, co
     }
     struct bytes b = {0};
     const char *to = file ? file : opts->apache;
+    if (is_piped) to = "standard output";
     bytes_printf(&b, "%zu znode%s at zxid 0x%" PRIx64 " of %s written to ", n, plural(n), (uint64_t)s->zxid,
                  from->name);
     line_put(&b, to, strlen(to));
@@ -102,12 +108,17 @@ static int export(const struct globals *g, const struct export_options *opts, co
     if (s->n_unreadable)
         bytes_printf(&b, "; %zu znode%s left out because an ACL denies read access (use --auth)", s->n_unreadable,
                      plural(s->n_unreadable));
-    if (s->remote && s->read_from != s->zxid)
+    if (has_changed)
         bytes_printf(&b, "; the data changed during the export, which began at zxid 0x%" PRIx64,
                      (uint64_t)s->read_from);
     if (opts->apache) bytes_printf(&b, "; %zu sessions", tree_session_count(s->tree));
-    bytes_u8(&b, '\n');
-    talk_print(&b);
+    if (is_piped) {
+        terminal_line(stderr, "pseudo-cluster export: %s", bytes_text(&b));
+        bytes_free(&b);
+    } else {
+        bytes_u8(&b, '\n');
+        talk_print(&b);
+    }
     return EXIT_DONE;
 }
 

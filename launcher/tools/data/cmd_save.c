@@ -41,7 +41,7 @@ static int save(const struct globals *g, const struct cluster *c, const struct s
     char *why = NULL;
     bool replaced = save_exists(c, name);
     const struct source *from = sources_newest(sources, DISK_TO_COPY_TREE, true, &why);
-    int exit = from ? state_read(&s, from, STATE_NEWEST, &why) : EXIT_FAILED;
+    int exit = from ? state_read_committed(&s, sources, from, &why) : EXIT_FAILED;
     size_t sessions = exit ? 0 : tree_session_count(s.tree);
     progress_begin("saving %s", name);
     if (!exit) state_close_sessions(&s);

@@ -40,7 +40,11 @@ int selection_read(struct selection *s, int64_t at, char **why)
     bool is_new = s->sources.may_lack_files && from->id != NO_SERVER && !source_has_files(from);
     bool needs_check = s->use != DISK_TO_SHOW && !is_default && at == STATE_NEWEST && !is_new;
     int exit = needs_check ? source_check(s->from[0], why) : 0;
-    if (!exit) exit = state_read(&s->states[0], from, at, why);
+    bool is_default_copy = s->use != DISK_TO_SHOW && is_default && at == STATE_NEWEST;
+    if (!exit && is_default_copy)
+        exit = state_read_committed(&s->states[0], &s->sources, from, why);
+    else if (!exit)
+        exit = state_read(&s->states[0], from, at, why);
     if (exit == EXIT_FAILED) source_advise_repair(from, why);
 
     /* A zxid that this disk lacks may be on a damaged one. */
