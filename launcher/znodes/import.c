@@ -16,6 +16,7 @@ struct entry_result {
     bool same_acl; /* it exists and has the ACL of the file */
     bool skipped;  /* it is ephemeral and is not imported */
     bool later;    /* its ACL is set after its descendants have been created */
+    bool only_acl; /* it exists, and only its ACL changes */
 };
 
 struct importing {
@@ -26,7 +27,7 @@ struct importing {
     struct entry_result *fates;
     struct present_znode *present; /* for each znode of the file */
     struct sequences sequences;
-    size_t kept; /* number of implied znodes that existed */
+    size_t kept; /* number of existing znodes that need no write */
     char **why;
 };
 
@@ -49,12 +50,10 @@ static void on_acl(void *arg, const struct zk_reply *reply)
 static void on_exists(void *arg, const struct zk_reply *reply)
 {
     struct pending_check *q = arg;
-    struct present_znode *present = &q->of->present[q->k];
-    present->exists = reply->err == ZK_OK || reply->err == ZK_NO_AUTH; /* it exists but must not be read */
-    if (reply->err == ZK_OK) present->counter = sequence_of_stat(reply->stat.cversion, reply->stat.num_children);
+    q->of->present[q->k] = present_znode_of(reply);
     if (reply->err != ZK_OK && reply->err != ZK_NO_NODE && reply->err != ZK_NO_AUTH) *q->err = reply->err;
     /* A read is cheaper than an unnecessary write. */
-    if (reply->err == ZK_OK && q->of->im->mode == IMPORT_MERGE)
+    if (reply->err == ZK_OK && q->of->im->mode == IMPORT_MERGE && q->of->f->list[q->k].has_acl)
         zk_get_acl(q->of->zk, q->of->f->list[q->k].path, on_acl, q);
     else
         (*q->open)--;
@@ -205,20 +204,24 @@ static bool put_znode(struct importing *i, struct znode_writer *w, size_t k)
         i->im->left_out++;
         return true;
     }
-    if (i->present[k].exists && z->implied) {
-        i->kept++;
-        return true;
-    }
     if (i->present[k].exists || strcmp(z->path, "/") == 0) {
-        entry_result->later = !entry_result->same_acl; /* a multi cannot set an ACL */
-        return writer_put(w, &(struct zk_op){.type = OP_SET_DATA, .path = z->path, .data = z->data, .version = -1});
+        /* Only --replace resets the fields that the file does not state. A multi cannot set an ACL. */
+        bool resets = i->im->mode == IMPORT_REPLACE;
+        entry_result->later = (z->has_acl || resets) && !entry_result->same_acl;
+        if (z->has_data || resets)
+            return writer_put(w, &(struct zk_op){.type = OP_SET_DATA, .path = z->path, .data = z->data, .version = -1});
+
+        entry_result->only_acl = entry_result->later;
+        i->kept += !entry_result->later;
+        return true;
     }
     return writer_put(w, &(struct zk_op){.type = z->mode == MODE_TTL ? OP_CREATE_TTL : OP_CREATE,
                                          .path = z->path,
                                          .data = z->data,
                                          .acl = acl,
                                          .mode = z->mode == MODE_EPHEMERAL ? MODE_PERSISTENT : z->mode,
-                                         .ttl = z->ttl});
+                                         .ttl = z->ttl,
+                                         .counter = sequences_mark(&i->sequences, k)});
 }
 
 /* Resets the root to its initial state, because it cannot be deleted. */
@@ -234,7 +237,7 @@ static bool renew_root(struct importing *i, struct znode_writer *w)
     if (has_data &&
         !writer_put(w, &(struct zk_op){.type = OP_SET_DATA, .path = "/", .data = SLICE_OF(""), .version = -1}))
         return false;
-    return open || writer_put_acl(w, "/", ACL_WORLD_ALL);
+    return open || writer_put_acl(w, "/", ACL_WORLD_ALL, false);
 }
 
 /* Stores the numbers of changed znodes. If the import was not completed, sets the error message. */
@@ -276,26 +279,26 @@ static int tell(struct importing *i, const struct znode_writer *w, bool over)
 }
 
 /* Raises the counters of the parents that have existed before the import, or those of the new ones. */
-static bool put_fillers(struct znode_writer *w, const struct sequences *s, bool existing)
+static bool put_passing(struct znode_writer *w, struct sequences *s, bool existing)
 {
     bool ok = true;
     for (size_t k = 0; k < s->n && ok; k++)
-        if (s->list[k].exists == existing) ok = writer_put_fillers(w, &s->list[k]);
+        if (s->list[k].present.exists == existing) ok = writer_put_passing(w, &s->list[k]);
     return ok;
 }
 
 static int write_all(struct importing *i, char *const *others, size_t n_others)
 {
-    const struct sequences *s = &i->sequences;
+    struct sequences *s = &i->sequences;
     size_t total = n_others + i->f->n;
     for (size_t k = 0; k < s->n; k++) {
-        total += 2 * s->list[k].missing;
+        total += 2 * s->list[k].passing;
         if (s->list[k].is_closed) i->fates[s->list[k].znode - i->f->list].later = true;
     }
     struct znode_writer *w = writer_new(i->zk, (size_t)i->rules->max_buffer, total);
 
-    /* The ACL of an existing parent may forbid raising its counter. The import then fails before it writes a znode. */
-    bool ok = put_fillers(w, s, true) && writer_wait(w);
+    /* Without marks, the ACL of an existing parent can make the import fail, and no znode has been written then. */
+    bool ok = put_passing(w, s, true) && writer_wait(w);
     /* Deletes in reverse order, because children follow their parents. */
     for (size_t k = n_others; k-- > 0 && ok;)
         if (!znode_is_servers_own(others[k]))
@@ -303,13 +306,15 @@ static int write_all(struct importing *i, char *const *others, size_t n_others)
     if (n_others && ok && !znode_file_find(i->f, "/")) ok = renew_root(i, w);
     for (size_t k = 0; k < i->f->n && ok; k++) ok = put_znode(i, w, k);
     /* A new parent gets its children first, because the servers delete a container that has lost its last child. */
-    ok = ok && put_fillers(w, s, false);
+    ok = ok && put_passing(w, s, false);
     /* Sets the remaining ACLs in reverse order, because an ACL may forbid further changes below its znode. */
     for (size_t k = i->f->n; k-- > 0 && ok;)
         if (i->fates[k].later && !i->fates[k].skipped)
-            ok = writer_put_acl(w, i->f->list[k].path, vector_trusted(bytes_slice(&i->f->list[k].acl->raw)));
+            ok = writer_put_acl(w, i->f->list[k].path, vector_trusted(bytes_slice(&i->f->list[k].acl->raw)),
+                                i->fates[k].only_acl);
     int exit = tell(i, w, writer_wait(w) && ok);
     writer_free(w);
+    if (!exit) sequences_verify(s, i->zk, i->im);
     return exit;
 }
 

@@ -33,7 +33,7 @@ int import_rules_check(const struct import_rules *r, const struct znode_file *f,
 
 enum import_mode {
     IMPORT_NEW,     /* fails if one of the znodes exists */
-    IMPORT_MERGE,   /* existing znodes get data and ACL from the file */
+    IMPORT_MERGE,   /* existing znodes get the data and the ACL that the file states */
     IMPORT_REPLACE, /* all other znodes are deleted first */
 };
 
@@ -41,7 +41,14 @@ struct import {
     enum import_mode mode;
     bool ephemerals; /* ephemeral znodes become persistent; otherwise they are skipped */
     bool versions;   /* the caller sets the counters afterwards (versions.h), so the client does not raise them */
+    bool has_marks;  /* the leader applies the marks of wire/counter_mark.h */
     size_t created, changed, removed, left_out;
+
+    /* The parents whose counters stay lower than in the file, and the first of them, borrowed from the file. */
+    struct {
+        size_t n;
+        const char *path;
+    } lower;
 };
 
 /* Writes the znodes of a file that has passed import_rules_check(). Errors of the file as a whole, such as a missing
@@ -86,10 +93,11 @@ void writer_free(struct znode_writer *w);
 /* Adds an operation after all previous ones. Borrowed data must stay valid until writer_wait(). Returns false after an
  * error or Ctrl-C; then nothing more is sent. */
 bool writer_put(struct znode_writer *w, const struct zk_op *op);
-/* Does the same for the operations that raise the counter of a parent. They are not counted as written. */
-bool writer_put_fillers(struct znode_writer *w, const struct sequence *q);
-/* Does the same for setACL, which a multi cannot contain. */
-bool writer_put_acl(struct znode_writer *w, const char *path, struct vector acl);
+/* Does the same for the passing children of a parent. They are not counted as written. If the servers reject an
+ * optional one, the writer sets q->is_rejected and continues. */
+bool writer_put_passing(struct znode_writer *w, struct sequence *q);
+/* Does the same for setACL, which a multi cannot contain. is_change: it counts as a changed znode. */
+bool writer_put_acl(struct znode_writer *w, const char *path, struct vector acl, bool is_change);
 
 /* Sends the remaining operations and waits for all responses; after Ctrl-C, only for a few seconds. Returns false as
  * writer_put(). */

@@ -9,6 +9,7 @@
 #include "launcher/terminal/talk.h"
 #include "launcher/znodes/remote.h"
 #include "launcher/znodes/remote_inner.h"
+#include "launcher/znodes/sequences.h"
 #include "os/clock.h"
 #include "wire/snap_stream.h"
 
@@ -203,8 +204,8 @@ static void keep_znode(const struct pending_znode *v)
                 : v->data.len ? bytes_slice(&v->data)
                               : SLICE_OF(""),
         .acl = v->acl,
-        .stat = {t->czxid, t->mzxid, t->ctime, t->mtime, t->version, (t->cversion + t->num_children) / 2, t->aversion,
-                 root ? 0 : t->ephemeral_owner, t->pzxid},
+        .stat = {t->czxid, t->mzxid, t->ctime, t->mtime, t->version, sequence_of_stat(t->cversion, t->num_children),
+                 t->aversion, root ? 0 : t->ephemeral_owner, t->pzxid},
     };
     if (g->n_found == g->room_found)
         g->found = xrealloc(g->found, (g->room_found = g->room_found ? 2 * g->room_found : 64) * sizeof *g->found);

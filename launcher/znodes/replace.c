@@ -24,7 +24,7 @@ struct once {
     const struct znode_file *f;
     size_t most; /* maximum size of the request in bytes */
     struct zk_op *ops;
-    size_t n, removes, fillers; /* the deletions are the first operations, and the fillers the last ones */
+    size_t n, removes, passing; /* the deletions are the first operations, and the passing children the last ones */
     struct sequences sequences;
     struct zk_answer data, acl; /* responses for the root */
 };
@@ -48,24 +48,26 @@ static bool file_fits(const struct import *im, const struct znode_file *f, size_
     return size <= most;
 }
 
-/* Adds the operations that raise the counters, if the request has room for all of them. size: its bytes until now.
+/* Adds the passing children that are not optional, if the request has room for all of them. size: its bytes until now.
  * Otherwise raise_counters() follows the request, and needs the open ACL at each closed parent. */
-static void put_fillers(struct once *o, size_t size)
+static void put_passing(struct once *o, size_t size)
 {
     const struct sequences *s = &o->sequences;
     size_t n = 0;
     bool has_closed = false;
     for (size_t k = 0; k < s->n; k++) {
-        n += 2 * s->list[k].missing;
-        size += s->list[k].missing * (2 * (strlen(s->list[k].filler) + 64));
-        has_closed |= s->list[k].is_closed;
+        const struct sequence *q = &s->list[k];
+        if (q->passing == 0 || q->is_optional) continue;
+        n += 2 * q->passing;
+        size += q->passing * (2 * (strlen(q->child) + 64));
+        has_closed |= q->is_closed;
     }
-    o->fillers = has_closed || n > ONCE_OPS || size > o->most ? 0 : n;
+    o->passing = has_closed || n > ONCE_OPS || size > o->most ? 0 : n;
 
-    o->ops = xrealloc(o->ops, (o->n + o->fillers + 1) * sizeof *o->ops);
+    o->ops = xrealloc(o->ops, (o->n + o->passing + 1) * sizeof *o->ops);
     for (size_t k = 0; k < s->n; k++) {
         const struct sequence *q = &s->list[k];
-        for (size_t i = 0; o->fillers && i < q->missing; i++) {
+        for (size_t i = 0; o->passing && !q->is_optional && i < q->passing; i++) {
             o->ops[o->n++] = sequence_create_op(q);
             o->ops[o->n++] = sequence_delete_op(q);
         }
@@ -104,9 +106,10 @@ static bool put_ops(struct once *o, char *const *paths, size_t n_paths)
                                         .acl = vector_trusted(bytes_slice(&z->acl->raw)),
                                         .mode = ephemeral ? MODE_PERSISTENT : z->mode,
                                         .ttl = z->ttl,
-                                        .version = -1};
+                                        .version = -1,
+                                        .counter = sequences_mark(&o->sequences, k)};
     }
-    put_fillers(o, size);
+    put_passing(o, size);
     return size <= o->most;
 }
 
@@ -136,7 +139,7 @@ static int send_ops(struct once *o, bool *again, char **why)
     if (!err) {
         o->im->removed = o->removes;
         for (size_t k = o->removes; k < o->n; k++) o->im->changed += o->ops[k].type == OP_SET_DATA;
-        o->im->created = o->n - o->removes - o->fillers - o->im->changed;
+        o->im->created = o->n - o->removes - o->passing - o->im->changed;
         return 0;
     }
     /* Another client has created or deleted a znode since the list was read. */
@@ -179,16 +182,17 @@ static int try_once(struct once *o, bool *fits, bool *again, char **why)
     return exit;
 }
 
-/* Raises the counters after the transaction, and gives the closed parents their ACLs. */
+/* Sends the passing children that the transaction has not contained, and gives the closed parents their ACLs. */
 static int raise_counters(struct once *o, char **why)
 {
     const struct sequences *s = &o->sequences;
     struct znode_writer *w = writer_new(o->zk, o->most, 0);
     bool ok = true;
     for (size_t k = 0; k < s->n && ok; k++) {
-        const struct sequence *q = &s->list[k];
-        ok = writer_put_fillers(w, q);
-        if (ok && q->is_closed) ok = writer_put_acl(w, q->path, vector_trusted(bytes_slice(&q->znode->acl->raw)));
+        struct sequence *q = &s->list[k];
+        if (q->is_optional || o->passing == 0) ok = writer_put_passing(w, q);
+        if (ok && q->is_closed)
+            ok = writer_put_acl(w, q->path, vector_trusted(bytes_slice(&q->znode->acl->raw)), false);
     }
     ok = writer_wait(w) && ok;
 
@@ -224,7 +228,8 @@ int replace_at_once(struct import *im, struct zk *zk, const struct znode_file *f
         *why = NULL;
         exit = try_once(&o, fits, &again, why);
     }
-    if (!exit && im->created > 0 && o.sequences.n > 0 && !o.fillers) exit = raise_counters(&o, why);
+    if (!exit && *fits && o.sequences.n > 0) exit = raise_counters(&o, why);
+    if (!exit && *fits) sequences_verify(&o.sequences, zk, im);
     sequences_free(&o.sequences);
     return exit;
 }
@@ -302,7 +307,8 @@ static void take_sessions(struct making *m, const struct state *former)
 }
 
 /* Resets the root to its initial data. Also creates and deletes a child, so that clients which watch the root's
- * children are notified even if the file contains no znodes. Returns true if the root had data. */
+ * children are notified even if the file contains no znodes. That child uses up no number. Returns true if the root had
+ * data. */
 static bool renew_root(struct making *m, const struct state *former)
 {
     static const struct slice passing = SLICE_OF("/import");
@@ -313,7 +319,7 @@ static bool renew_root(struct making *m, const struct state *former)
         apply(m);
     }
     begin(m, 0, OP_CREATE);
-    create_txn_put(&m->txn, &(struct create_txn){passing, SLICE_OF(""), ACL_WORLD_ALL, false, -1});
+    create_txn_put(&m->txn, &(struct create_txn){passing, SLICE_OF(""), ACL_WORLD_ALL, false, 0});
     apply(m);
     begin(m, 0, OP_DELETE);
     delete_txn_put(&m->txn, &(struct delete_txn){passing});
@@ -325,9 +331,12 @@ static void create(struct making *m, const struct file_znode *z)
 {
     struct bytes fixed = {0};
     struct slice path = slice_str(z->path);
-    acl_fixup(&m->rules->auth, vector_trusted(bytes_slice(&z->acl->raw)), vector_trusted(bytes_slice(&m->rules->ids)),
-              &fixed);
-    struct vector acl = vector_trusted(bytes_slice(&fixed));
+
+    /* A twin has no rules yet, so it keeps an ACL with an unknown scheme as it is. */
+    struct vector acl = vector_trusted(bytes_slice(&z->acl->raw));
+    if (acl_fixup(&m->rules->auth, acl, vector_trusted(bytes_slice(&m->rules->ids)), &fixed) == ZK_OK)
+        acl = vector_trusted(bytes_slice(&fixed));
+
     if (!z->path[1]) {
         begin(m, 0, OP_SET_DATA);
         set_data_txn_put(&m->txn, &(struct set_data_txn){path, z->data, 1});
@@ -382,7 +391,7 @@ int replace_state(struct import *im, struct state *made, const struct state *for
             im->changed = 1;
         progress_at(k, f->n);
     }
-    sequences_raise_in(made->tree, f, im);
+    if (!im->versions) sequences_raise_in(made->tree, f, im);
     bytes_free(&m.txn);
     return 0;
 }

@@ -9,7 +9,16 @@
 #include "base/xalloc.h"
 #include "tree/versions.h"
 
-enum { DIGITS = 10 };
+enum { DIGITS = 10, READS_AT_ONCE = 1000 };
+
+/* The lowest number whose first digit is not 0. Such a name is more often a timestamp than a sequence number. */
+enum { GUESSED_END = 1000 * 1000 * 1000 };
+
+/* A znode of the file as a child. */
+struct sequence_child {
+    struct sequence *parent; /* NULL if the file has no counter for its parent */
+    int32_t mark;
+};
 
 /* --- names and counters --- */
 
@@ -34,93 +43,122 @@ bool sequence_is_in_name(struct slice name, int32_t counter)
     return number >= 0 && number < counter;
 }
 
+struct present_znode present_znode_of(const struct zk_reply *reply)
+{
+    if (reply->err == ZK_NO_AUTH) return (struct present_znode){.exists = true, .is_unreadable = true};
+    if (reply->err != ZK_OK) return (struct present_znode){0};
+    return (struct present_znode){.exists = true,
+                                  .counter = sequence_of_stat(reply->stat.cversion, reply->stat.num_children),
+                                  .children = reply->stat.num_children};
+}
+
 /* --- the parents in a file --- */
-
-/* Returns the index of the first znode whose path does not sort before the text. */
-static size_t first_from(const struct znode_file *f, const char *text)
-{
-    size_t low = 0, high = f->n;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (strcmp(f->list[middle].path, text) < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
-}
-
-/* Sets the range of the descendants. Their paths sort between "PARENT/" and "PARENT0", because '0' follows '/'. */
-static void find_descendants(struct sequence *q, const struct znode_file *f)
-{
-    bool is_root = !q->path[1];
-    char *bound = xasprintf("%s/", is_root ? "" : q->path);
-    q->first = first_from(f, bound) + (is_root && q->znode);
-    bound[strlen(bound) - 1] = '0';
-    q->end = first_from(f, bound);
-    free(bound);
-}
-
-static bool is_child(const struct sequence *q, const struct file_znode *descendant)
-{
-    return !strchr(descendant->path + strlen(q->path) + 1, '/');
-}
 
 static bool is_imported(const struct file_znode *z, const struct import *im)
 {
     return z->mode != MODE_EPHEMERAL || im->ephemerals;
 }
 
-/* Returns the counter that the file states for a parent. */
-static int32_t counter_in_file(const struct sequence *q, const struct znode_file *f)
+static bool states_counter(const struct file_znode *z)
 {
-    if (!q->znode) return f->root_sequence;
-
-    const struct file_counters *c = &q->znode->counters;
-    if (c->is_given[COUNTER_SEQUENCE]) return c->values[COUNTER_SEQUENCE];
-
-    int32_t children = c->values[COUNTER_CHILDREN];
-    for (size_t k = q->first; !c->is_given[COUNTER_CHILDREN] && k < q->end; k++) children += is_child(q, &f->list[k]);
-    return sequence_of_stat(c->values[COUNTER_CVERSION], children);
+    return z->counters.is_given[COUNTER_CVERSION] || z->counters.is_given[COUNTER_SEQUENCE];
 }
 
-/* Adds a parent if the import has a sequential child of it. */
-static void add_parent(struct sequences *s, const struct znode_file *f, const struct import *im,
-                       const struct file_znode *parent)
-{
-    struct sequence q = {.path = parent ? parent->path : "/", .znode = parent};
-    find_descendants(&q, f);
-    int32_t counter = counter_in_file(&q, f);
-    for (const struct file_znode *z = f->list + q.first; z < f->list + q.end; z++) {
-        int64_t number = is_child(&q, z) && is_imported(z, im) ? number_of(slice_str(z->path)) : -1;
-        if (number < counter && number >= q.next) q.next = (int32_t)number + 1;
-    }
-    if (q.next == 0) return;
+/* What the file shows about the children of a znode. */
+struct family {
+    size_t parent; /* the index of its own parent; f->n: a root that the file omits; NO_PARENT */
+    int32_t children;
+    int32_t guessed; /* one above the highest number in a backup that looks like a sequence number */
+    struct sequence *sequence;
+};
 
-    if ((s->n & (s->n + 1)) == 0) s->list = xrealloc(s->list, 2 * (s->n + 1) * sizeof *s->list);
-    s->list[s->n++] = q;
+#define NO_PARENT SIZE_MAX
+
+/* Returns an entry for each znode, and one for an omitted root. The caller frees them. */
+static struct family *families_of(const struct znode_file *f)
+{
+    struct family *all = xcalloc(f->n + 1, sizeof *all);
+    for (size_t k = 0; k < f->n; k++) {
+        const struct file_znode *z = &f->list[k];
+        char *path = znode_parent(z->path);
+        const struct file_znode *parent = znode_file_find(f, path);
+        bool is_below_root = !path[1];
+        free(path);
+
+        all[k].parent = NO_PARENT;
+        if (parent == z || (!parent && !is_below_root)) continue;
+        all[k].parent = parent ? (size_t)(parent - f->list) : f->n;
+
+        struct family *above = &all[all[k].parent];
+        int64_t number = z->is_from_backup ? number_of(slice_str(z->path)) : -1;
+        if (number < GUESSED_END && number >= above->guessed) above->guessed = (int32_t)number + 1;
+        above->children++;
+    }
+    return all;
+}
+
+/* Returns the counter of a parent in the file, or 0. z is NULL for an omitted root. */
+static int32_t counter_in_file(const struct znode_file *f, const struct file_znode *z, const struct family *family)
+{
+    if (!z && f->root_sequence > 0) return f->root_sequence;
+    if (!z || !states_counter(z)) return family->guessed;
+
+    const struct file_counters *c = &z->counters;
+    if (c->is_given[COUNTER_SEQUENCE]) return c->values[COUNTER_SEQUENCE];
+
+    /* The Stat of the root counts /zookeeper, which no file contains. */
+    int32_t listed = family->children + !z->path[1];
+    return sequence_of_stat(c->values[COUNTER_CVERSION],
+                            c->is_given[COUNTER_CHILDREN] ? c->values[COUNTER_CHILDREN] : listed);
 }
 
 static struct sequences sequences_of(const struct znode_file *f, const struct import *im)
 {
     struct sequences s = {0};
-    bool has_numbers = false;
-    for (size_t k = 0; k < f->n && !has_numbers; k++) has_numbers = number_of(slice_str(f->list[k].path)) >= 0;
-    if (!has_numbers) return s;
+    bool has_counters = f->root_sequence > 0;
+    for (size_t k = 0; k < f->n && !has_counters; k++)
+        has_counters = states_counter(&f->list[k]) || f->list[k].is_from_backup;
+    if (!has_counters) return s;
 
-    if (f->root_sequence > 0 && !znode_file_find(f, "/")) add_parent(&s, f, im, NULL);
-    for (const struct file_znode *z = f->list; z < f->list + f->n; z++) {
-        bool has_had_children = z->counters.values[COUNTER_CVERSION] != 0 || z->counters.values[COUNTER_SEQUENCE] != 0;
-        if (has_had_children) add_parent(&s, f, im, z);
+    /* The children point into the list, so it must not grow. Its untouched pages use no memory. */
+    struct family *families = families_of(f);
+    s.list = xcalloc(f->n + 1, sizeof *s.list);
+    for (size_t k = 0; k <= f->n; k++) {
+        const struct file_znode *z = k < f->n ? &f->list[k] : NULL;
+        if (z ? !is_imported(z, im) : znode_file_find(f, "/") != NULL) continue;
+
+        int32_t counter = counter_in_file(f, z, &families[k]);
+        if (counter == 0) continue;
+
+        bool is_stated = z ? states_counter(z) : f->root_sequence > 0;
+        families[k].sequence = &s.list[s.n];
+        s.list[s.n++] =
+            (struct sequence){.path = z ? z->path : "/", .znode = z, .counter = counter, .is_guessed = !is_stated};
     }
+
+    s.children = xcalloc(f->n + 1, sizeof *s.children);
+    for (size_t k = 0; k < f->n; k++) {
+        bool has_parent = families[k].parent != NO_PARENT && is_imported(&f->list[k], im);
+        struct sequence *q = has_parent ? families[families[k].parent].sequence : NULL;
+        int64_t number = number_of(slice_str(f->list[k].path));
+        if (q && number < q->counter && number >= q->next) q->next = (int32_t)number + 1;
+        s.children[k].parent = q;
+    }
+    free(families);
     return s;
 }
 
 void sequences_free(struct sequences *s)
 {
-    for (size_t i = 0; i < s->n; i++) free(s->list[i].filler);
+    for (size_t i = 0; i < s->n; i++) free(s->list[i].child);
     free(s->list);
+    free(s->children);
     *s = (struct sequences){0};
+}
+
+static void note_lower(struct import *im, const struct sequence *q)
+{
+    if (im->lower.n++ == 0) im->lower.path = q->path;
 }
 
 /* --- as a client --- */
@@ -128,91 +166,216 @@ void sequences_free(struct sequences *s)
 static struct present_znode read_root(struct zk *zk)
 {
     struct zk_answer a = {0};
-    struct present_znode root = {.exists = true};
     zk_exists(zk, "/", NULL, zk_answer_take, &a);
-    if (zk_await(zk, &a) == ZK_OK) root.counter = sequence_of_stat(a.reply.stat.cversion, a.reply.stat.num_children);
+    zk_await(zk, &a);
+    struct present_znode root = present_znode_of(&a.reply);
+    root.exists = true;
     zk_answer_free(&a);
     return root;
 }
 
-static bool may_delete_children(const struct file_znode *z, const struct import_rules *rules)
+/* Returns true if the ACL in the file lets these identities create and delete a child. */
+static bool lets_child_pass(const struct file_znode *z, const struct import_rules *rules, struct vector ids)
 {
-    struct slice acl = bytes_slice(&z->acl->raw), ids = bytes_slice(&rules->ids);
-    assert(acl.p && ids.p); /* each has at least its count */
-    return rules->skip_acl || acl_allows(&rules->auth, vector_trusted(acl), PERM_DELETE, vector_trusted(ids));
+    struct slice raw = bytes_slice(&z->acl->raw);
+    assert(raw.p); /* it has at least its count */
+    struct vector acl = vector_trusted(raw);
+    return rules->skip_acl ||
+           (acl_allows(&rules->auth, acl, PERM_CREATE, ids) && acl_allows(&rules->auth, acl, PERM_DELETE, ids));
+}
+
+/* Marks the creations. After each one, the counter is above the numbers that were written, so an interrupted import
+ * leaves no queue that issues an existing name. The last child of a parent brings the counter of the file. */
+static void plan_marks(struct sequences *s, const struct znode_file *f, const struct present_znode *present)
+{
+    size_t *marked = xcalloc(s->n + 1, sizeof *marked);
+    for (size_t k = 0; k < f->n; k++) {
+        struct sequence *q = s->children[k].parent;
+        if (!q || (present && present[k].exists)) continue;
+
+        int64_t number = number_of(slice_str(f->list[k].path));
+        int64_t least = number < q->counter ? number + 1 : 0;
+        if (++marked[q - s->list] == q->created) least = q->counter;
+
+        /* A high number can precede other names, whose creations must not push the counter beyond that of the file. */
+        bool can_be_exact = !q->present.is_unreadable && q->present.counter + (int64_t)q->created <= q->counter;
+        if (can_be_exact && q->expected == q->counter) {
+            s->children[k].mark = COUNTER_KEEP;
+        } else if (++q->expected < least) {
+            s->children[k].mark = (int32_t)least;
+            q->expected = least;
+        }
+    }
+    free(marked);
+}
+
+/* Plans one marked passing child for each parent whose counter is still too low. */
+static void plan_passing_marks(struct sequences *s, const struct import_rules *rules)
+{
+    for (struct sequence *q = s->list; q < s->list + s->n; q++) {
+        /* The leader protects a container that the file does not declare. */
+        bool is_container = q->znode && q->znode->mode == MODE_CONTAINER;
+        bool is_empty = q->present.children == 0 && !q->present.is_unreadable;
+        if (q->expected >= q->counter || (is_container && is_empty)) continue;
+
+        /* A child that cannot fail may share its multi with others. A TTL znode can expire at any time. */
+        bool is_new = q->znode && !q->present.exists;
+        q->is_optional = !is_new || q->znode->mode == MODE_TTL || !lets_child_pass(q->znode, rules, VECTOR_EMPTY);
+        q->passing = 1;
+        q->mark = q->counter;
+        q->expected = q->counter;
+    }
+}
+
+/* Plans a passing child for each number that is missing below an imported child. Returns an exit code, with *why if
+ * there are too many. */
+static int plan_passing_series(struct sequences *s, const struct import_rules *rules, char **why)
+{
+    const struct slice ids = bytes_slice(&rules->ids);
+    assert(ids.p); /* it has at least its count */
+
+    const struct sequence *worst = NULL;
+    uint64_t missing = 0;
+    for (struct sequence *q = s->list; q < s->list + s->n; q++) {
+        q->expected += (int64_t)q->created;
+        if (q->is_guessed || q->expected >= q->next) continue;
+
+        bool is_new = q->znode && !q->present.exists;
+        q->is_closed = is_new && !lets_child_pass(q->znode, rules, vector_trusted(ids));
+        q->passing = (size_t)(q->next - q->expected);
+        q->expected = q->next;
+        missing += q->passing;
+        if (!worst || q->passing > worst->passing) worst = q;
+    }
+    if (worst && missing > SEQUENCES_MISSING_MOST) {
+        *why = xasprintf("the next sequence number below %s must be at least %" PRId32 ". The leader runs Apache "
+                         "ZooKeeper, so the import would have to skip %" PRIu64 " numbers in total, one by one. The "
+                         "limit is %d, so nothing was written. Import into an ensemble whose leader runs zkserver",
+                         worst->path, worst->next, missing, SEQUENCES_MISSING_MOST);
+        return EXIT_REFUSED;
+    }
+
+    /* A guess must not make an import fail, so it gets only the rest of the limit. */
+    for (struct sequence *q = s->list; q < s->list + s->n; q++) {
+        int64_t gap = q->next - q->expected;
+        if (!q->is_guessed || gap <= 0 || missing + (uint64_t)gap > SEQUENCES_MISSING_MOST) continue;
+
+        q->is_optional = true;
+        q->passing = (size_t)gap;
+        q->expected = q->next;
+        missing += q->passing;
+    }
+    return 0;
 }
 
 int sequences_plan(struct sequences *s, struct zk *zk, const struct znode_file *f, const struct import *im,
                    const struct import_rules *rules, const struct present_znode *present, char **why)
 {
     *s = sequences_of(f, im);
-    const struct sequence *worst = NULL;
-    uint64_t missing = 0;
-    size_t kept = 0;
-    for (size_t i = 0; i < s->n; i++) {
-        struct sequence q = s->list[i];
-        struct present_znode parent = {0};
-        if (!q.path[1])
-            parent = read_root(zk);
+    if (s->n == 0) return 0;
+
+    for (struct sequence *q = s->list; q < s->list + s->n; q++) {
+        if (!q->path[1])
+            q->present = read_root(zk);
         else if (present)
-            parent = present[q.znode - f->list];
-
-        /* Each child that the import creates uses up one number. */
-        int64_t counter = parent.counter;
-        for (size_t k = q.first; k < q.end; k++)
-            counter += is_child(&q, &f->list[k]) && is_imported(&f->list[k], im) && !(present && present[k].exists);
-        if (counter >= q.next) continue;
-
-        q.exists = parent.exists;
-        q.is_closed = !q.exists && !may_delete_children(q.znode, rules);
-        q.missing = (size_t)(q.next - counter);
-        q.filler = xasprintf("%s/import-%" PRIx64, q.path[1] ? q.path : "", (uint64_t)zk_session_id(zk));
-        missing += q.missing;
-        if (!worst || q.missing > worst->missing) worst = &s->list[kept];
-        s->list[kept++] = q;
+            q->present = present[q->znode - f->list];
+        q->expected = q->present.counter;
     }
-    s->n = kept;
-    if (!worst || missing <= SEQUENCES_MISSING_MOST) return 0;
+    for (size_t k = 0; k < f->n; k++)
+        if (s->children[k].parent && !(present && present[k].exists)) s->children[k].parent->created++;
 
-    *why = xasprintf("the next sequence number below %s must be at least %" PRId32 ". The import would have to skip "
-                     "%" PRIu64 " numbers in total, but the limit is %d, so nothing was written. Add --versions, which "
-                     "restarts the servers, or import the data folder with --apache",
-                     worst->path, worst->next, missing, SEQUENCES_MISSING_MOST);
-    return EXIT_REFUSED;
+    int exit = 0;
+    if (im->has_marks) {
+        plan_marks(s, f, present);
+        plan_passing_marks(s, rules);
+    } else {
+        exit = plan_passing_series(s, rules, why);
+    }
+
+    for (struct sequence *q = s->list; q < s->list + s->n; q++)
+        if (q->passing > 0)
+            q->child = xasprintf("%s/import-%" PRIx64, q->path[1] ? q->path : "", (uint64_t)zk_session_id(zk));
+    return exit;
+}
+
+int32_t sequences_mark(const struct sequences *s, size_t index)
+{
+    return s->children ? s->children[index].mark : COUNTER_UNMARKED;
 }
 
 struct zk_op sequence_create_op(const struct sequence *q)
 {
-    return (struct zk_op){.type = OP_CREATE, .path = q->filler, .data = SLICE_NULL, .acl = ACL_WORLD_ALL};
+    return (struct zk_op){
+        .type = OP_CREATE, .path = q->child, .data = SLICE_NULL, .acl = ACL_WORLD_ALL, .counter = q->mark};
 }
 
 struct zk_op sequence_delete_op(const struct sequence *q)
 {
-    return (struct zk_op){.type = OP_DELETE, .path = q->filler, .version = -1};
+    return (struct zk_op){.type = OP_DELETE, .path = q->child, .version = -1};
 }
 
 char *sequences_failure(const struct sequences *s, const char *path, int32_t err)
 {
-    const char *remedy = err == ZK_NO_AUTH
-                             ? "; the client must be allowed to create and delete a child, so use --auth or --versions"
-                             : "";
+    const char *remedy =
+        err == ZK_NO_AUTH ? "; the client must be allowed to create and delete a child, so use --auth" : "";
     for (const struct sequence *q = s->list; q && q < s->list + s->n; q++)
-        if (strcmp(q->filler, path) == 0)
-            return xasprintf("cannot raise the next sequence number below %s to %" PRId32 ": %s%s", q->path, q->next,
-                             zk_error_text(err), remedy);
+        if (q->child && strcmp(q->child, path) == 0)
+            return xasprintf("cannot raise the next sequence number below %s to %" PRId64 ": %s%s", q->path,
+                             q->expected, zk_error_text(err), remedy);
     return NULL;
+}
+
+struct verification {
+    const struct sequence *of;
+    struct import *im;
+    size_t *pending;
+};
+
+static void on_verified(void *arg, const struct zk_reply *reply)
+{
+    const struct verification *v = arg;
+    const struct sequence *q = v->of;
+    const struct present_znode now = present_znode_of(reply);
+    (*v->pending)--;
+
+    /* If an ACL hides the counter, the results of the writes decide. After any other error, it counts as 0. */
+    bool is_lower = now.is_unreadable ? q->is_rejected || q->expected < q->counter : now.counter < q->counter;
+    if (is_lower && reply->err != ZK_NO_NODE) note_lower(v->im, q);
+}
+
+void sequences_verify(const struct sequences *s, struct zk *zk, struct import *im)
+{
+    struct verification *all = xcalloc(s->n + 1, sizeof *all);
+    size_t pending = 0;
+    for (size_t i = 0; i < s->n; i++) {
+        const struct sequence *q = &s->list[i];
+        if (q->present.counter + (int64_t)q->created >= q->counter) continue; /* plain creations reach it */
+
+        all[i] = (struct verification){q, im, &pending};
+        pending++;
+        zk_exists(zk, q->path, NULL, on_verified, &all[i]);
+        while (pending >= READS_AT_ONCE) zk_step(zk, -1);
+    }
+    while (pending > 0) zk_step(zk, -1);
+    free(all);
 }
 
 /* --- in a tree --- */
 
-void sequences_raise_in(struct tree *t, const struct znode_file *f, const struct import *im)
+void sequences_raise_in(struct tree *t, const struct znode_file *f, struct import *im)
 {
     struct sequences s = sequences_of(f, im);
     for (size_t i = 0; i < s.n; i++) {
         const struct sequence *q = &s.list[i];
         const struct znode *n = tree_find(t, slice_str(q->path));
-        if (n && znode_cversion(n) < q->next)
-            tree_set_versions(t, slice_str(q->path), (struct znode_versions){n->version, znode_aversion(n), q->next});
+        if (!n || znode_cversion(n) >= q->counter) continue;
+
+        /* The servers delete an empty container as soon as its counter is above 0. */
+        if (znode_owner(n) == OWNER_CONTAINER && znode_child_count(n) == 0)
+            note_lower(im, q);
+        else
+            tree_set_versions(t, slice_str(q->path),
+                              (struct znode_versions){n->version, znode_aversion(n), q->counter});
     }
     sequences_free(&s);
 }

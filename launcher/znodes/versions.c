@@ -119,6 +119,10 @@ struct versions_result versions_set(struct state *s, const struct znode_file *f,
             result.sequence = versions.sequence;
         }
     }
-    sequences_raise_in(s->tree, f, im); /* for a root that the file does not contain */
+
+    const struct znode *root = tree_find(s->tree, SLICE_OF("/"));
+    if (!znode_file_find(f, "/") && f->root_sequence > znode_cversion(root))
+        tree_set_versions(s->tree, SLICE_OF("/"),
+                          (struct znode_versions){root->version, znode_aversion(root), f->root_sequence});
     return result;
 }

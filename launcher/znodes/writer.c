@@ -12,11 +12,17 @@
 /* BATCH_*: maximum size of a multi. FLIGHT_OPS: maximum number of pending operations. */
 enum { BATCH_OPS = 500, BATCH_BYTES = 256 * 1024, FLIGHT_OPS = 4000, LAST_WAIT_MS = 5000 };
 
+/* The meaning of the operations in one request. */
+struct purpose {
+    bool is_uncounted;         /* they are no writes of the file's znodes */
+    struct sequence *optional; /* they are the optional passing children of this parent, or NULL */
+};
+
 /* A pending request. */
 struct flight {
     struct list link;
     struct znode_writer *of;
-    bool has_fillers;
+    struct purpose purpose;
     size_t n;
     struct zk_op ops[];
 };
@@ -24,9 +30,9 @@ struct flight {
 struct znode_writer {
     struct zk *zk;
     struct zk_op ops[BATCH_OPS];
-    bool has_fillers; /* the collected operations raise a counter */
+    struct purpose purpose; /* of the collected operations */
     size_t n, bytes, most, total;
-    size_t fillers; /* the number of acknowledged operations of that kind */
+    size_t passing; /* the number of answered operations on passing children */
     struct list flights;
     size_t under_way;
     struct written done;
@@ -65,7 +71,7 @@ static struct flight *writer_close(struct znode_writer *w, const struct zk_op *o
     struct flight *f = xcalloc(1, sizeof *f + n * sizeof *ops);
     f->of = w;
     f->n = n;
-    f->has_fillers = w->has_fillers;
+    f->purpose = w->purpose;
     memcpy(f->ops, ops, n * sizeof *ops);
     list_append(&w->flights, &f->link);
     w->under_way += n;
@@ -79,15 +85,15 @@ static void land(struct flight *f, int32_t err, size_t bad)
         w->err = err;
         w->failed = f->ops[bad];
     }
-    if (f->has_fillers) w->fillers += f->n;
-    for (size_t i = 0; i < f->n && err == ZK_OK && !f->has_fillers; i++) {
+    if (f->purpose.is_uncounted && f->ops[0].type != OP_SET_ACL) w->passing += f->n;
+    for (size_t i = 0; i < f->n && err == ZK_OK && !f->purpose.is_uncounted; i++) {
         int32_t type = f->ops[i].type;
         if (type == OP_CREATE || type == OP_CREATE_TTL) w->done.created++;
-        if (type == OP_SET_DATA) w->done.changed++;
+        if (type == OP_SET_DATA || type == OP_SET_ACL) w->done.changed++;
         if (type == OP_DELETE) w->done.removed++;
     }
     w->under_way -= f->n;
-    progress_at(w->done.created + w->done.changed + w->done.removed + w->fillers, w->total);
+    progress_at(w->done.created + w->done.changed + w->done.removed + w->passing, w->total);
     list_remove(&f->link);
     free(f);
 }
@@ -104,7 +110,10 @@ static void on_multi(void *arg, const struct zk_reply *reply)
         err = part.err;
         bad = k;
     }
-    land(f, err, bad);
+
+    bool is_tolerated = f->purpose.optional && reply->err == ZK_OK && err != ZK_OK;
+    if (is_tolerated) f->purpose.optional->is_rejected = true;
+    land(f, is_tolerated ? ZK_OK : err, bad);
 }
 
 /* Sends the collected operations. If too many are pending, waits for responses first. */
@@ -116,8 +125,16 @@ static bool flush(struct znode_writer *w)
     return !stopped(w);
 }
 
+/* Begins a new request if the collected operations have another purpose. */
+static void begin_purpose(struct znode_writer *w, struct purpose next)
+{
+    if (next.is_uncounted != w->purpose.is_uncounted || next.optional != w->purpose.optional) flush(w);
+    w->purpose = next;
+}
+
 bool writer_put(struct znode_writer *w, const struct zk_op *op)
 {
+    begin_purpose(w, (struct purpose){0});
     size_t size = (size_t)(op->data.len > 0 ? op->data.len : 0) + strlen(op->path) + 64;
     if (op->type == OP_CREATE || op->type == OP_CREATE_TTL) size += (size_t)op->acl.raw.len;
     if (w->n == BATCH_OPS || (w->n && w->bytes + size > w->most)) flush(w);
@@ -127,21 +144,20 @@ bool writer_put(struct znode_writer *w, const struct zk_op *op)
     return true;
 }
 
-bool writer_put_fillers(struct znode_writer *w, const struct sequence *q)
+bool writer_put_passing(struct znode_writer *w, struct sequence *q)
 {
-    /* A filler is deleted by the multi that creates it, so that no client sees it. */
-    size_t pair_bytes = 2 * (strlen(q->filler) + 64) + (size_t)ACL_WORLD_ALL.raw.len;
-    bool ok = flush(w);
-    w->has_fillers = true;
-    for (size_t i = 0; i < q->missing && ok; i++) {
-        if (w->n + 2 > BATCH_OPS || w->bytes + pair_bytes > w->most) ok = flush(w);
+    if (q->passing == 0) return !stopped(w);
+    begin_purpose(w, (struct purpose){.is_uncounted = true, .optional = q->is_optional ? q : NULL});
+
+    /* The multi that creates a passing child also deletes it, so that no client can read it. */
+    size_t pair_bytes = 2 * (strlen(q->child) + 64) + (size_t)ACL_WORLD_ALL.raw.len;
+    for (size_t i = 0; i < q->passing && !q->is_rejected && !stopped(w); i++) {
+        if (w->n + 2 > BATCH_OPS || w->bytes + pair_bytes > w->most) flush(w);
         w->ops[w->n++] = sequence_create_op(q);
         w->ops[w->n++] = sequence_delete_op(q);
         w->bytes += pair_bytes;
     }
-    ok = flush(w);
-    w->has_fillers = false;
-    return ok;
+    return !stopped(w);
 }
 
 static void on_acl(void *arg, const struct zk_reply *reply)
@@ -149,9 +165,10 @@ static void on_acl(void *arg, const struct zk_reply *reply)
     land(arg, reply->err, 0);
 }
 
-bool writer_put_acl(struct znode_writer *w, const char *path, struct vector acl)
+bool writer_put_acl(struct znode_writer *w, const char *path, struct vector acl, bool is_change)
 {
     if (!flush(w)) return false;
+    begin_purpose(w, (struct purpose){.is_uncounted = !is_change});
     struct zk_op op = {.type = OP_SET_ACL, .path = path, .acl = acl};
     zk_set_acl(w->zk, path, acl, -1, on_acl, writer_close(w, &op, 1));
     return true;

@@ -55,7 +55,7 @@ static json_t *entry_text(const json_t *entry)
     return text;
 }
 
-/* Returns the row that `export` would write for the znode, a new reference. An empty ACL is the open one. */
+/* Returns the row that `export` would write for the znode, a new reference. An empty ACL states no ACL. */
 static json_t *row_of(const struct backup *b, const json_t *value)
 {
     json_t *row = json_object(), *data = json_object_get(value, b->data), *acl = json_array(), *entry;
@@ -91,6 +91,7 @@ enum backup_row backup_take(struct znode_file_reader *r, struct file_znode *z, c
     if (b && znode_is_made_by_servers(z->path)) return BACKUP_SKIPPED;
     json_t *row = b ? row_of(b, value) : NULL;
     char *wrong = row ? reading_content(r->f, z, row) : NULL;
+    z->is_from_backup = true;
     if (b) take_counters(r->f, z, value);
     if (wrong) reading_wrong(r, z, xasprintf("in this backup of %s, %s", b->program, wrong));
     if (!b)

@@ -102,6 +102,7 @@ bool read_by_path(struct znode_file_reader *r)
         if (!value) return false;
         enum backup_row row = backup_take(r, z, value);
         if (row == BACKUP_NONE) z->data = data_of_value(value, from, r->at);
+        z->has_data = true;
         json_decref(value);
         if (!z->acl) reading_open_acl(r, z);
         if (row == BACKUP_SKIPPED)

@@ -37,11 +37,15 @@ static bool is_plain_root(const struct znode *n)
     return !n->parent && n->data_len <= 0 && znode_acl_is_open(n);
 }
 
-static bool has_sequential_child(const struct znode *n)
+/* Returns false if importing the root's children gives it the right counter, and no name needs it. */
+static bool needs_root_sequence(const struct znode *root)
 {
-    const struct znode *child = znode_first_child(n);
-    while (child && !sequence_is_in_name(znode_name(child), znode_cversion(n))) child = child->sibling_next;
-    return child != NULL;
+    int32_t lasting = -1; /* the counter does not include /zookeeper */
+    for (const struct znode *child = znode_first_child(root); child; child = child->sibling_next) {
+        if (sequence_is_in_name(znode_name(child), znode_cversion(root))) return true;
+        lasting += !znode_is_ephemeral(child);
+    }
+    return znode_cversion(root) > lasting;
 }
 
 static void write_znode(void *arg, const struct znode *n, int depth)
@@ -76,7 +80,7 @@ static void write_all(struct znode_file_writer *w, const struct state *s, const 
     json_t *name = json_string(from);
     if (name) json_dumpf(name, w->f, JSON_ENCODE_ANY);
     json_decref(name);
-    if (is_plain_root(top) && has_sequential_child(top))
+    if (is_plain_root(top) && (needs_root_sequence(top) || s->n_unreadable > 0))
         fprintf(w->f, ", \"root_sequence\": %" PRId32, znode_cversion(top));
     fprintf(w->f, ", \"time\": %" PRId64 ", \"znodes\": [", (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000);
     znode_walk(top, write_znode, w);

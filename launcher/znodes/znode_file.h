@@ -6,8 +6,8 @@
  *   {"path": "/bin", "base64": "AAEC", "acl": ["digest:joe:hash=:r"], "kind": "ttl", "ttl": 5000}]}
  *
  * Only path is required. By default, data is null, acl is world:anyone:cdrwa and kind is persistent. `import` ignores
- * owner. It reads the counters in stat for --versions, and to recognise sequential znodes (sequences.h). If the export
- * omits a root that has sequential children, the field "root_sequence" beside "znodes" contains the root's counter.
+ * owner. It reads the counters in stat for --versions, and for the next sequence number (sequences.h). If the export
+ * omits the root, the field "root_sequence" beside "znodes" contains its counter, unless the children imply it.
  *
  * `import` also reads what people write by hand: a list of such znodes, an object of paths and data, and a folder of
  * files. docs/reference/import.md describes these forms. Their missing parents are created. */
@@ -47,6 +47,9 @@ struct file_znode {
     char *path;
     /* It is created only if it does not exist: a parent that the file does not contain, or a folder */
     bool implied;
+    /* The file states these fields. An existing znode keeps a field that the file does not state. */
+    bool has_data, has_acl;
+    bool is_from_backup; /* another program has written it, so its name may be the only sign of a sequence number */
     struct slice data; /* owned */
     const struct file_acl *acl;
     int32_t mode; /* enum create_mode */

@@ -34,6 +34,7 @@ static char *read_data(struct file_znode *z, const json_t *row)
 {
     const json_t *data = json_object_get(row, "data"), *base64 = json_object_get(row, "base64");
     z->data = SLICE_NULL;
+    z->has_data = data || base64;
     if (data && base64) return xstrdup("has both data and base64");
     if (base64) {
         struct bytes b = {0};
@@ -81,6 +82,7 @@ static char *read_acl(struct znode_file *f, struct file_znode *z, const json_t *
     size_t n = json_array_size(list);
     struct bytes raw = {0};
     char *wrong = list && n == 0 ? xstrdup("acl is not a list with at least one entry") : NULL;
+    z->has_acl = list != NULL;
     bytes_i32(&raw, list ? (int32_t)n : 1);
     if (!list) put_entry(&raw, "world:anyone:cdrwa");
     for (size_t i = 0; i < n && !wrong; i++) {
@@ -215,6 +217,7 @@ static bool read_plain_row(struct znode_file_reader *r, struct file_znode *z)
         return false;
     }
     r->at++;
+    z->has_data = data != NULL;
     if (data) z->data = slice_of(copy_text(data, data_len), data_len);
     reading_open_acl(r, z);
     return true;

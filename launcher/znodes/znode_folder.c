@@ -44,6 +44,7 @@ static bool read_data(struct znode_file_reader *r, const char *path, const char 
     bytes_room(&b, (size_t)size + 1); /* a folder may have many small files */
     int error = file_read(&b, name, JUTE_MAXBUFFER_MAX);
     z->data = bytes_slice(&b);
+    z->has_data = true;
     return error == 0 || fail(r, path, strerror(error));
 }
 

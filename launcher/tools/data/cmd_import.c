@@ -11,6 +11,7 @@
 #include "client/shell/terminal.h"
 #include "launcher/cli/fault_command.h"
 #include "launcher/cluster/cluster_status.h"
+#include "launcher/cluster/engine.h"
 #include "launcher/cluster/setup/clean/clean.h"
 #include "launcher/cluster/view.h"
 #include "launcher/history/disks/member_disks.h"
@@ -140,6 +141,28 @@ static char *explain_no_session(const struct cluster *cluster, const char *probl
         advice_new(cluster->call, "why"));
 }
 
+/* Returns true if the leader applies the marks for counters. Any member forwards them. */
+static bool leader_applies_marks(const struct cluster *cluster, struct zk *zk)
+{
+    /* During an election, the leader is known only after the session has been opened. */
+    struct zk_answer opened = {0};
+    bool has_apache = false;
+    for (size_t i = 0; i < cluster->n; i++) has_apache |= cluster->members[i].engine == ENGINE_APACHE;
+    if (has_apache) {
+        zk_exists(zk, "/", NULL, zk_answer_take, &opened);
+        zk_await(zk, &opened);
+        zk_answer_free(&opened);
+    }
+
+    json_t *object = control_status(cluster);
+    const struct cluster_status status = cluster_status_of(object);
+    const struct server_status *leader = cluster_status_server(&status, status.leader);
+    bool is_zkserver = leader ? engine_named(leader->engine) == ENGINE_ZKSERVER : !has_apache;
+    bool applies = is_zkserver && !status.leader_outside;
+    json_decref(object);
+    return applies;
+}
+
 /* Imports the file as a client. If it is too large for one transaction but can be installed as a new state, does
  * nothing and sets *whole_state. */
 static int import_by_client(struct file_import *job, const char *connect, bool *whole_state, char **why)
@@ -159,6 +182,7 @@ static int import_by_client(struct file_import *job, const char *connect, bool *
         return EXIT_FAILED;
     }
     int exit = authenticate(zk, job->auths, job->n_auths, why);
+    if (!exit) job->im.has_marks = leader_applies_marks(&job->ensemble.cluster, zk);
     if (!exit && job->im.mode != IMPORT_REPLACE) {
         exit = import_znodes(&job->im, zk, &job->f, &job->rules, why);
     } else if (!exit && !(exit = replace_check(&job->im, &job->f, why))) {
@@ -313,9 +337,21 @@ static void put_versions(struct bytes *b, const struct versions_result *v)
     bytes_u8(b, '\n');
 }
 
+static void put_lower_counters(struct bytes *b, const struct file_import *job)
+{
+    const struct import *im = &job->im;
+    bytes_printf(b, "the next sequence number is lower than in the file for %zu %s ", im->lower.n,
+                 im->lower.n == 1 ? "parent," : "parents, such as");
+    line_put(b, im->lower.path, strlen(im->lower.path));
+    bytes_printf(b, ": %s\n",
+                 im->has_marks || job->has_restarted
+                     ? "it cannot be raised for an empty container, or if an ACL forbids creating and deleting a child"
+                     : "the leader runs Apache ZooKeeper");
+}
+
 /* The output of --json for a file of znodes. */
 struct import_result {
-    int64_t created, changed, removed, left_out, versions;
+    int64_t created, changed, removed, left_out, versions, lower_counters;
 };
 
 static void print_imported(const struct file_import *job)
@@ -325,6 +361,7 @@ static void print_imported(const struct file_import *job)
         json_t *line = OBJECT(import_result, (created, im->created), (changed, im->changed), (removed, im->removed),
                               (left_out, im->left_out));
         if (job->im.versions) FIELD_SET(line, import_result, versions, job->versions.n);
+        if (im->lower.n > 0) FIELD_SET(line, import_result, lower_counters, im->lower.n);
         talk_json(line);
         json_decref(line);
         return;
@@ -339,6 +376,7 @@ static void print_imported(const struct file_import *job)
     if (im->left_out)
         bytes_printf(&b, "; %zu ephemerals left out (--ephemerals imports them as persistent znodes)", im->left_out);
     bytes_u8(&b, '\n');
+    if (im->lower.n > 0) put_lower_counters(&b, job);
     if (job->im.versions) put_versions(&b, &job->versions);
     if (job->has_restarted) bytes_printf(&b, RESTARTED, im->mode == IMPORT_REPLACE ? "" : ", except lost-writes");
     talk_print(&b);

@@ -622,14 +622,14 @@ class Json(Case):
                          [b"new", b"c", b"z", b"\0\1\2"])
         self.assertEqual(len(zk.get_acls("/a")[0]), 2)
         self.assertEqual(self.lines(folder, "import", file, "--merge"), [
-            {"created": 0, "changed": 3, "removed": 0, "left_out": 0}])
+            {"created": 0, "changed": 2, "removed": 0, "left_out": 0}])  # /b states no field
         # A client without permission gets an error, and one with permission succeeds.
         zk.set_acls("/z", [make_digest_acl("joe", "secret", all=True)])
         with open(file, "w") as f:
             json.dump({"format": "pseudo-cluster znodes", "version": 1, "znodes": [{"path": "/z", "data": "by joe"}]}, f)
         self.assertRegex(self.refused(folder, "import", file, "--merge", code=1), r"/z \(znodes\[0\]\): NoAuth")
         self.ok(folder, "import", file, "--merge", "--auth", "digest:joe:secret")
-        self.assertEqual(zk.get("/z")[0], b"by joe")
+        self.assertEqual(self.zk(folder, auth_data=[("digest", "joe:secret")]).get("/z")[0], b"by joe")
         with open(file, "w") as f:
             json.dump({"format": "pseudo-cluster znodes", "version": 1, "znodes": [
                 {"path": "/b/deep", "acl": ["world:anyone:r"]}, {"path": "/a"}, {"path": "/b"}]}, f)

@@ -1,16 +1,23 @@
 """Tests that a queue works after `export` and `import`: each new sequential child sorts after the imported ones."""
 import json
 import os
+import re
 
 import data_case
 import harness
+from ensemble import wait_for
 from kazoo.security import make_acl, make_digest_acl
 
 
 def queue(path, counter, numbers, **fields):
     """Returns the rows of a parent that has created `counter` children, of which these remain."""
-    stat = {"cversion": 2 * counter - len(numbers), "children": len(numbers)}
+    stat = {"cversion": (2 * counter - len(numbers) + 2**31) % 2**32 - 2**31, "children": len(numbers)}
     return [dict(path=path, stat=stat, **fields)] + [{"path": "%s/job-%010d" % (path, n)} for n in numbers]
+
+
+def zk_shell(*paths):
+    """Returns a backup without counters."""
+    return {path: {"content": "", "acls": []} for path in paths}
 
 
 class Case(data_case.Case):
@@ -50,23 +57,22 @@ class Sequences(Case):
         rows = queue("/ids", 3, [3, 1700000000]) + [{"path": "/plain/0000000900"}] + queue("/lock", 9, [])
         self.ok(folder, "import", self.file(rows + [{"path": "/lock/0000000008", "kind": "ephemeral"}]))
         zk = self.zk(folder)
-        self.assertEqual([zk.exists(path).cversion for path in ("/ids", "/plain", "/lock")], [2, 1, 0])
+        self.assertEqual([zk.exists(path).cversion for path in ("/ids", "/plain", "/lock")], [4, 1, 18])
 
     def test_a_merge_raises_a_counter_and_never_lowers_it(self):
         folder = self.up(1)
         self.ok(folder, "import", self.file(queue("/low", 3, [2]) + queue("/high", 50, [49])))
         self.ok(folder, "import", "--merge", self.file(queue("/low", 30, [2, 20]) + queue("/high", 30, [20])))
         zk = self.zk(folder)
-        self.assertEqual((self.next_number(zk, "/low"), self.next_number(zk, "/high")), (21, 51))
+        self.assertEqual((self.next_number(zk, "/low"), self.next_number(zk, "/high")), (30, 51))
 
     def test_replace_does_not_restart_for_a_counter(self):
         folder = self.up(1)
         pids, zk = self.pids(folder), self.zk(folder)
         for last in 5, 4000:
             self.assertEqual(self.lines(folder, "import", "--replace", self.file(queue("/q", last + 9, [1, last])))[0]["created"], 3)
-            if last == 5:
-                self.assertEqual(zk.exists("/q").pzxid, zk.exists("/q").czxid)  # one transaction
-            self.assertEqual(self.next_number(zk, "/q"), last + 1)
+            self.assertEqual(zk.exists("/q").pzxid, zk.exists("/q").czxid)  # one transaction
+            self.assertEqual(self.next_number(zk, "/q"), last + 9)
         self.assertEqual(self.pids(folder), pids)
 
     def test_a_parent_that_forbids_to_delete(self):
@@ -75,54 +81,95 @@ class Sequences(Case):
         for path, options in ("/replaced", ["--replace"]), ("/new", []):
             self.ok(folder, "import", *options, self.file(queue(path, 9, [7], acl=["world:anyone:cr"])))
             self.assertEqual(zk.get_acls(path)[0], [make_acl("world", "anyone", create=True, read=True)])
-            self.assertEqual(self.next_number(zk, path), 8)
+            self.assertEqual(self.next_number(zk, path), 9)
         self.assertEqual(self.pids(folder), pids)
 
-        zk.create("/owned", acl=[make_acl("world", "anyone", create=True, read=True), make_digest_acl("joe", "secret", all=True)])
-        merge = ["import", "--merge", self.file([{"path": "/first"}] + queue("/owned", 9, [7]))]
-        self.assertIn("--auth", self.refused(folder, *merge, code=1))
-        self.assertIsNone(zk.exists("/first"))
-        self.ok(folder, *merge, "--auth", "digest:joe:secret")
-        self.assertEqual(self.next_number(zk, "/owned"), 8)
-
-        zk.create("/nobody", acl=[make_acl("world", "anyone", create=True, read=True, write=True, admin=True)])
-        merge = ["import", "--merge", self.file(queue("/nobody", 9, [7]))]
-        self.assertIn("--versions", self.refused(folder, *merge, code=1))
-        self.ok(folder, *merge, "--versions")
-        self.assertGreaterEqual(self.next_number(self.zk(folder), "/nobody"), 8)
-
-    def test_too_many_missing_numbers(self):
+    def test_an_acl_that_forbids_the_passing_child(self):
         folder = self.up(1)
-        path = self.file([{"path": "/first"}] + queue("/q", 2000000, [1000001]))
-        for options in [], ["--merge"], ["--replace"]:
-            self.assertRegex(self.refused(folder, "import", path, *options), "/q .*--versions.*--apache")
-        self.assertEqual(self.zk(folder).get_children("/"), ["zookeeper"])
+        zk = self.zk(folder, auth_data=[("digest", "joe:secret")])
+        joe = make_digest_acl("joe", "secret", all=True)
+        zk.create("/owned", acl=[make_acl("world", "anyone", read=True), joe])
+        zk.create("/hidden", acl=[joe])
+        zk.create("/unreadable", acl=[make_acl("world", "anyone", create=True, delete=True), joe])
+        rows = [row for path in ("/owned", "/hidden", "/unreadable", "/open") for row in queue(path, 9, [])]
+        merge = ["import", "--merge", self.file(rows + queue("/new", 9, [], acl=["world:anyone:r"]))]
 
-        self.ok(folder, "import", path, "--versions")
-        self.assertEqual(self.next_number(self.zk(folder), "/q"), 2000000)
+        self.assertEqual(self.lines(folder, *merge)[0]["lower_counters"], 3)
+        self.assertEqual([zk.exists(row["path"]).cversion for row in rows], [0, 0, 18, 18])
+        self.assertRegex(self.ok(folder, "import", "--merge", self.file(rows), "--auth", "digest:joe:secret"), r"^[^\n]*\n$")
+        self.assertEqual([zk.exists(row["path"]).cversion for row in rows], [18] * 4)
 
-    def test_the_limit_applies_to_all_parents_together(self):
-        path = self.file(queue("/a", 700000, [600000]) + queue("/b", 700000, [500000]))
-        self.assertRegex(self.refused(self.up(1), "import", path), "/a .* 1100000 ")
+    def test_a_passing_child_is_used_at_most_once(self):
+        folder = self.up(1)
+        path = self.file(queue("/q", 2000000000, [1999999990]) + queue("/ids", 2000000000, []))
+        for options in [], ["--merge"]:
+            self.ok(folder, "import", path, *options)
+        self.assertEqual(re.findall(r"(/\w*)/import-", self.ok(folder, "log", "--json")), ["/ids"] * 2)  # create and delete
+        zk = self.zk(folder)
+        self.assertEqual([self.next_number(zk, parent) for parent in ("/q", "/ids")], [2000000000] * 2)
+
+    def test_a_root_whose_children_were_deleted(self):
+        source = self.up(1, "source")
+        zk = self.zk(source)
+        for _ in range(3):
+            zk.delete(zk.create("/id-", sequence=True))
+        self.ok(source, "export", "all.json")
+        for i, options in enumerate(([], ["--replace"])):
+            target = self.up(1, "target%d" % i)
+            self.ok(target, "import", "all.json", *options)
+            self.assertEqual(self.next_number(self.zk(target), ""), 3)
+
+    def test_empty_containers_stay(self):
+        folder = self.cluster()
+        self.ok(folder, "up", "1", "--set", "znode.container.checkIntervalMs=10")
+        self.ok(folder, "cli", "create", "-c", "/undeclared")
+        rows = queue("/undeclared", 9, []) + queue("/new", 9, [], kind="container") + queue("/used", 9, [3], kind="container")
+        self.assertEqual(self.lines(folder, "import", "--merge", self.file(rows))[0]["lower_counters"], 2)
+
+        zk = self.zk(folder)
+        zk.delete("/used/job-0000000003")
+        wait_for("a check of the containers", lambda: not zk.exists("/used"))
+        self.assertEqual(sorted(zk.get_children("/")), ["new", "undeclared", "zookeeper"])
+
+    def test_each_multi_leaves_a_working_queue(self):
+        folder = self.up(1)
+        zk = self.zk(folder)
+        zk.create("/q")
+        zk.create("/q/job-0000007500x", acl=[make_acl("world", "anyone", read=True)])
+
+        # The forbidden child makes the second multi fail.
+        rows = queue("/q", 9000, range(7000, 7600)) + [{"path": "/q/job-0000007500x/forbidden"}]
+        self.refused(folder, "import", "--merge", self.file(rows), code=1)
+        highest = max(int(name[-10:]) for name in zk.get_children("/q") if name[-1] != "x")
+        self.assertEqual((highest < 7500, self.next_number(zk, "/q")), (True, highest + 1))
+
+    def test_a_backup_without_counters(self):
+        folder = self.up(1)
+        self.ok(folder, "import", self.file(zk_shell("/q", "/q/job-0999999998", "/times/1700000000", "/job-0000000050")))
+        self.ok(folder, "import", self.file({"/plain/job-0000000050": "text"}))
+        zk = self.zk(folder)
+        self.assertEqual([self.next_number(zk, path) for path in ("/q", "/times", "/plain", "")], [999999999, 1, 1, 52])
 
     def test_a_backup_of_zoocreeper(self):
         folder = self.up(1)
         row = {"data": None, "acls": [], "czxid": 5, "cversion": 0}
-        self.ok(folder, "import", self.file({"/q": dict(row, cversion=11), "/q/job-0000000005": row}))
-        self.assertEqual(self.next_number(self.zk(folder), "/q"), 6)
+        self.ok(folder, "import", self.file({"/": dict(row, cversion=0), "/q": dict(row, cversion=11), "/q/job-0000000005": row}))
+        self.assertEqual([self.next_number(self.zk(folder), path) for path in ("/q", "")], [6, 1])
 
     def test_a_twin(self):
         folder, conf = self.cluster(), os.path.join(self.folder, "zoo.cfg")
         with open(conf, "w") as f:
             f.write("dataDir=/data\nclientPort=2181\n")
         self.ok(folder, "up", "--like", conf, "--data-from", self.file(queue("/q", 3000000, [2000000])))
-        self.assertEqual(self.next_number(self.zk(folder), "/q"), 2000001)
+        self.assertEqual(self.next_number(self.zk(folder), "/q"), 3000000)
 
     @harness.slow
     def test_a_large_replace(self):
         folder = self.up(3)
-        self.ok(folder, "import", "--replace", self.file(queue("/q", 20000, range(10000, 16000))))
-        self.assertEqual(self.next_number(self.zk(folder), "/q"), 16000)
+        rows = queue("/q", 3000000, range(2000000, 2006000)) + queue("/ids", 7, []) + queue("/lock", 7, [], kind="container")
+        self.assertEqual(self.lines(folder, "import", "--replace", self.file(rows))[0]["lower_counters"], 1)
+        zk = self.zk(folder)
+        self.assertEqual([self.next_number(zk, path) for path in ("/q", "/ids", "/lock", "")], [3000000, 7, 0, 3])
 
     @harness.slow
     def test_apache(self):
@@ -131,5 +178,16 @@ class Sequences(Case):
         self.ok(folder, "up", "1", "--engine", "apache")
         zk = self.zk(folder)
         for path, last, options in ("/a", 5, ["--replace"]), ("/b", 4000, ["--replace"]), ("/c", 4000, []):
-            self.ok(folder, "import", *options, self.file(queue(path, last + 9, [1, last])))
-            self.assertEqual(self.next_number(zk, path), last + 1)
+            result = self.lines(folder, "import", *options, self.file(queue(path, last + 9, [1, last])))[0]
+            self.assertEqual((self.next_number(zk, path), result["lower_counters"]), (last + 1, 1))
+
+        # The limit applies to all parents together, but not to the numbers that are guessed from names.
+        path = self.file([{"path": "/first"}] + queue("/x", 700000, [600000]) + queue("/y", 700000, [500000]))
+        for options in [], ["--merge"], ["--replace"]:
+            self.assertRegex(self.refused(folder, "import", path, *options), "/x .* 1100000 ")
+        self.assertIsNone(zk.exists("/first"))
+        result = self.lines(folder, "import", self.file(zk_shell("/near/job-0000000007", "/far/job-0900000000")))[0]
+        self.assertEqual((self.next_number(zk, "/near"), result["lower_counters"]), (8, 1))
+
+        self.ok(folder, "import", "--replace", self.file(queue("/closed", 8, [7], acl=["world:anyone:cr"])))
+        self.assertEqual((self.next_number(zk, "/closed"), zk.get_acls("/closed")[0][0].perms), (8, 5))

@@ -88,7 +88,7 @@ class Versions(Case):
         self.ok(folder, "import", "--versions", "--merge", self.file([{"path": "/old", "stat": {"aversion": 7, "cversion": 21}}]))
         c = self.client(folder)
         stat = c.exists("/old")
-        self.assertEqual((stat.version, stat.aversion, stat.cversion, stat.num_children), (2, 7, 21, 1))
+        self.assertEqual((stat.version, stat.aversion, stat.cversion, stat.num_children), (1, 7, 21, 1))
         self.assertEqual(zk.retry(zk.exists, "/mine").ephemeralOwner, zk.client_id[0])
 
     def test_concurrent_writes_stay(self):
