@@ -1,6 +1,7 @@
 /* Implements `pseudo-cluster status`. */
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/xalloc.h"
 #include "control/status_numbers.h"
@@ -18,16 +19,20 @@
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/terminal/talk.h"
 
-/* Appends the weak guarantees of a server, unless they are the usual ones. server: its name with ": ", or "". */
+/* Appends the weak guarantees of a server, unless they are the usual ones. `child-order` explains no failure under a
+ * fault, so it is omitted unless it is the only one. server: its name with ": ", or "". */
 static void put_weak_names(struct bytes *b, const json_t *weak, const char *server)
 {
     struct bytes names = {0}, usual = {0};
     struct slice wrong;
     uint32_t set;
-    weak_parse(SLICE_OF("apache"), &set, &wrong);
+    weak_parse(SLICE_OF("apache,-child-order"), &set, &wrong);
     weak_put(&usual, set);
-    for (size_t i = 0; i < json_array_size(weak); i++)
-        bytes_printf(&names, "%s%s", i > 0 ? "," : "", json_string_value(json_array_get(weak, i)));
+    for (size_t i = 0; i < json_array_size(weak); i++) {
+        const char *name = json_string_value(json_array_get(weak, i));
+        bool is_omitted = json_array_size(weak) > 1 && strcmp(name, weak_behaviours[WEAK_CHILD_ORDER].name) == 0;
+        if (!is_omitted) bytes_printf(&names, "%s%s", names.len > 0 ? "," : "", name);
+    }
     if (!slice_equal(bytes_slice(&names), bytes_slice(&usual)))
         bytes_printf(b, "weak     %s%.*s\n", server, names.len > 0 ? (int)names.len : 4,
                      names.len > 0 ? (const char *)names.data : "none");

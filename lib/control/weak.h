@@ -12,9 +12,9 @@
 #include "base/slice.h"
 
 /* Each row: identifier, name in `guarantees`, whether `guarantees=apache` includes it, the experience of a client, the
- * class or ticket of Apache ZooKeeper, and the bugs that it reveals. A behaviour that appears without a fault is not
- * included. docs/reference/weak-guarantees.md is generated from this table and the remedies in
- * launcher/history/requests/client_cause.c. */
+ * class or ticket of Apache ZooKeeper, and the bugs that it reveals. Of the behaviours that appear without a fault,
+ * only `child-order` is included, because it does not depend on timing. docs/reference/weak-guarantees.md is generated
+ * from this table and the remedies in launcher/history/requests/client_cause.c. */
 #define WEAK_BEHAVIOURS(W)                                                                                             \
     W(OLD_WRITE, "old-write", true,                                                                                    \
       "A write is stuck on a frozen server, and its client writes again through another server. If the client later "  \
@@ -85,8 +85,10 @@
     W(LATE_EVENTS, "late-events", false, "A watch event arrives later than the reply to the write that triggered it",  \
       "NIOServerCnxn sends replies and events to each client independently",                                           \
       "A program that expects the event when `setData` returns")                                                       \
-    W(CHILD_ORDER, "child-order", false, "The children of a znode are listed in the order of a hash table",            \
-      "DataNode keeps the names of the children in a HashSet",                                                         \
+    W(CHILD_ORDER, "child-order", true,                                                                                \
+      "Children and ephemeral znodes are listed in the order of a hash table. The end of a session deletes its "       \
+      "ephemeral znodes in that order",                                                                                \
+      "DataNode and DataTree keep the names in HashSets",                                                              \
       "A program that assumes that `children[0]` is the oldest or newest child")
 
 enum weak {

@@ -122,59 +122,104 @@ static int64_t session_of(const struct admin_report *r, int64_t client)
     return core_client_status(r->v->core, client, &s) ? s.session : 0;
 }
 
+static void add_watched(struct watched_paths *g, struct slice path, struct watch_place place)
+{
+    jute_put_string(&g->paths.text, path);
+    g->paths.n++;
+    bytes_put(&g->serials, &place.serial, sizeof place.serial);
+    g->bits = place.bits;
+}
+
+static void sort_watched(const struct admin_report *r, struct watched_paths *g)
+{
+    path_list_index(&g->paths, (const uint32_t *)(const void *)g->serials.data);
+    report_sort_paths(r, &g->paths, g->bits);
+}
+
+static void clear_watched(struct watched_paths *g)
+{
+    path_list_free(&g->paths);
+    bytes_free(&g->serials);
+}
+
 /* Called for all clients of a path in a row. */
-static void watch_of_path(void *arg, struct slice path, int64_t client)
+static void watch_of_path(void *arg, const struct watch_seen *watch)
 {
     struct admin_report *r = arg;
-    bool same = r->path.p == path.p;
-    r->path = path;
-    if (!r->p) {
-        if (!same) report_put_slice(r->out, path);
-        bytes_put(r->out, same ? "\t" : "\n\t", same ? 1 : 2);
-        report_put_hex(r->out, session_of(r, client));
-        bytes_u8(r->out, '\n');
+    if (r->path.p != watch->path.p) add_watched(&r->all_paths, watch->path, watch->in_server);
+    r->path = watch->path;
+}
+
+static bool gather_paths(struct admin_report *r, struct bytes *out)
+{
+    (void)out;
+    return watch_scan(core_watches(r->v->core), WATCH_DATA, &r->watch_at, REPORT_PIECE, watch_of_path, r);
+}
+
+/* The watches of one path, which may have fired since the path was collected. */
+struct watches_of_path {
+    struct admin_report *r;
+    size_t n;
+};
+
+static void put_watch(void *arg, const struct watch_seen *watch)
+{
+    struct watches_of_path *of = arg;
+    struct admin_report *r = of->r;
+    bool is_first = of->n++ == 0;
+    if (r->p) {
+        if (is_first) json_put_list_of(r->p, watch->path);
+        json_put_int(r->p, NULL, session_of(r, watch->client));
         return;
     }
-    if (!same) {
-        if (r->at++ > 0) json_put_list_end(r->p);
-        json_put_list_of(r->p, path);
-    }
-    json_put_int(r->p, NULL, session_of(r, client));
+    if (is_first) report_put_slice(r->out, watch->path);
+    bytes_put(r->out, is_first ? "\n\t" : "\t", is_first ? 2 : 1);
+    report_put_hex(r->out, session_of(r, watch->client));
+    bytes_u8(r->out, '\n');
 }
 
 static bool watches_by_path(struct admin_report *r, struct bytes *out)
 {
-    if (report_begin_stage(r) && r->p) json_put_begin(r->p, "path_to_session_ids");
-    if (watch_scan(core_watches(r->v->core), WATCH_DATA, &r->watch_at, REPORT_PIECE, watch_of_path, r)) return true;
-    if (!r->p) {
-        bytes_u8(out, '\n');
-    } else {
-        if (r->at > 0) json_put_list_end(r->p);
-        json_put_end(r->p);
+    struct watched_paths *g = &r->all_paths;
+    if (report_begin_stage(r)) {
+        sort_watched(r, g);
+        if (r->p) json_put_begin(r->p, "path_to_session_ids");
     }
+
+    for (size_t n = 0; g->written < g->paths.n && n < REPORT_PIECE; g->written++) {
+        struct watches_of_path of = {r, 0};
+        struct slice path = java_key_text(&g->paths.keys[g->written]);
+        watch_each_of_path(core_watches(r->v->core), WATCH_DATA, path, put_watch, &of);
+        if (r->p && of.n > 0) json_put_list_end(r->p);
+        n += of.n > 0 ? of.n : 1;
+    }
+    if (g->written < g->paths.n) return true;
+
+    if (r->p)
+        json_put_end(r->p);
+    else
+        bytes_u8(out, '\n');
     return false;
 }
 
-static struct session_paths *session_made(struct admin_report *r, int64_t client)
+static struct watched_paths *session_made(struct admin_report *r, int64_t client)
 {
-    struct session_paths *g = map_get(&r->by_client, (uint64_t)client);
+    struct watched_paths *g = map_get(&r->by_client, (uint64_t)client);
     if (g) return g;
     g = xcalloc(1, sizeof *g);
     g->session = session_of(r, client);
     map_put(&r->by_client, (uint64_t)client, g);
     if (r->n_sessions == r->cap_sessions) {
         r->cap_sessions = r->cap_sessions > 0 ? 2 * r->cap_sessions : 64;
-        r->sessions = xrealloc(r->sessions, r->cap_sessions * sizeof(struct session_paths *));
+        r->sessions = xrealloc(r->sessions, r->cap_sessions * sizeof(struct watched_paths *));
     }
     r->sessions[r->n_sessions++] = g;
     return g;
 }
 
-static void watch_of_session(void *arg, struct slice path, int64_t client)
+static void watch_of_session(void *arg, const struct watch_seen *watch)
 {
-    struct session_paths *g = session_made(arg, client);
-    bytes_i32(&g->paths, path.len);
-    report_put_slice(&g->paths, path);
+    add_watched(session_made(arg, watch->client), watch->path, watch->in_client);
 }
 
 static bool gather_watches(struct admin_report *r, struct bytes *out)
@@ -185,27 +230,16 @@ static bool gather_watches(struct admin_report *r, struct bytes *out)
 }
 
 /* Writes the paths of a session, as many as one step may handle. Returns true if more are left. */
-static bool put_paths(struct admin_report *r, struct session_paths *g, struct bytes *out)
+static bool put_paths(struct admin_report *r, struct watched_paths *g)
 {
-    for (int n = 0; bytes_waiting(&g->paths) > 0; n++) {
-        if (n == REPORT_PIECE) return true;
-        const uint8_t *p = g->paths.data + g->paths.head;
-        struct slice path = slice_of(p + 4, (size_t)be32_get(p));
-        if (r->p) {
-            json_put_slice(r->p, NULL, path);
-        } else {
-            bytes_u8(out, '\t');
-            report_put_slice(out, path);
-            bytes_u8(out, '\n');
-        }
-        g->paths.head += 4 + (size_t)path.len;
-    }
-    return false;
+    for (int n = 0; g->written < g->paths.n && n < REPORT_PIECE; n++)
+        report_put_path(r, java_key_text(&g->paths.keys[g->written++]));
+    return g->written < g->paths.n;
 }
 
-static void remove_session(struct session_paths *g)
+static void remove_session(struct watched_paths *g)
 {
-    bytes_free(&g->paths);
+    clear_watched(g);
     free(g);
 }
 
@@ -213,10 +247,11 @@ static bool watches_by_session(struct admin_report *r, struct bytes *out)
 {
     if (report_begin_stage(r) && r->p) json_put_begin(r->p, "session_id_to_watched_paths");
     for (size_t from = bytes_waiting(out); r->at < r->n_sessions && bytes_waiting(out) - from < PIECE_BYTES;) {
-        struct session_paths *g = r->sessions[r->at];
+        struct watched_paths *g = r->sessions[r->at];
         char key[24];
         snprintf(key, sizeof key, "%" PRId64, g->session);
-        if (g->paths.head == 0) {
+        if (g->written == 0) {
+            sort_watched(r, g);
             if (r->p) {
                 json_put_list(r->p, key);
             } else {
@@ -224,7 +259,7 @@ static bool watches_by_session(struct admin_report *r, struct bytes *out)
                 bytes_u8(out, '\n');
             }
         }
-        if (put_paths(r, g, out)) return true;
+        if (put_paths(r, g)) return true;
         if (r->p) json_put_list_end(r->p);
         remove_session(g);
         r->sessions[r->at++] = NULL;
@@ -243,7 +278,7 @@ struct admin_report *report_new(const struct admin_state *v, enum report_kind ki
 {
     static report_stage_fn *const of_connections[] = {connections, NULL};
     static report_stage_fn *const of_sessions[] = {gather_watches, watches_by_session, NULL};
-    static report_stage_fn *const of_paths[] = {watches_by_path, NULL};
+    static report_stage_fn *const of_paths[] = {gather_paths, watches_by_path, NULL};
     static report_stage_fn *const of_dump[] = {report_expiring_sessions,    report_gather_owners,
                                                report_ephemerals,           report_gather_connections,
                                                report_expiring_connections, NULL};
@@ -279,6 +314,7 @@ void report_free(struct admin_report *r)
     for (size_t i = 0; i < r->n_sessions; i++)
         if (r->sessions[i]) remove_session(r->sessions[i]);
     free(r->sessions);
+    clear_watched(&r->all_paths);
     free(r->owners);
     report_drop_expiring(r);
     map_free(&r->by_client);
@@ -309,4 +345,22 @@ void report_put_hex(struct bytes *b, int64_t session)
 void report_put_slice(struct bytes *b, struct slice s)
 {
     bytes_put(b, s.p, s.len > 0 ? (size_t)s.len : 0);
+}
+
+/* An admin page lists a copy of the set. */
+void report_sort_paths(const struct admin_report *r, struct path_list *paths, uint8_t bits)
+{
+    java_keys_sort(paths->keys, paths->n, bits);
+    if (r->p) java_keys_sort(paths->keys, paths->n, java_bits_grown(JAVA_BITS_DEFAULT, paths->n));
+}
+
+void report_put_path(struct admin_report *r, struct slice path)
+{
+    if (r->p) {
+        json_put_slice(r->p, NULL, path);
+        return;
+    }
+    bytes_u8(r->out, '\t');
+    report_put_slice(r->out, path);
+    bytes_u8(r->out, '\n');
 }

@@ -3,8 +3,7 @@
  * A step handles about a thousand items (watches, connections, sessions) and takes one or two ms. The server's state
  * may change between steps, so an answer is not a consistent snapshot. All ephemerals of a session are in one step.
  *
- * Watches are visited by hash bucket, in an order that a growing table does not change. With 9,000 connections, 200,000
- * watches and 100,000 ephemerals, no iteration took more than 7 ms of processor time. */
+ * Watched paths are collected in steps, sorted in one step, and written in steps. */
 #ifndef SERVER_REPORT_H
 #define SERVER_REPORT_H
 

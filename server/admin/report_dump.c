@@ -163,31 +163,23 @@ bool report_gather_owners(struct admin_report *r, struct bytes *out)
     return false;
 }
 
-struct ephemerals_of {
-    struct admin_report *r;
-    struct bytes path;
-    size_t n;
-};
-
-static void put_ephemeral(void *arg, const struct znode *n)
+/* Writes the paths of a session's ephemerals, and returns their number. */
+static size_t put_ephemerals(struct admin_report *r, int64_t session)
 {
-    struct ephemerals_of *e = arg;
-    bytes_clear(&e->path);
-    znode_path(n, &e->path);
-    e->n++;
-    if (e->r->p) {
-        json_put_slice(e->r->p, NULL, bytes_slice(&e->path));
-        return;
-    }
-    bytes_u8(e->r->out, '\t');
-    report_put_slice(e->r->out, bytes_slice(&e->path));
-    bytes_u8(e->r->out, '\n');
+    const struct tree *t = zab_tree(core_zab(r->v->core));
+    struct path_list paths = {0};
+    tree_list_ephemerals(t, session, &paths);
+    size_t n = paths.n;
+    if (is_weak(&r->v->conf->core, WEAK_CHILD_ORDER)) report_sort_paths(r, &paths, tree_ephemeral_bits(t, session));
+
+    for (size_t i = 0; i < n; i++) report_put_path(r, java_key_text(&paths.keys[i]));
+    path_list_free(&paths);
+    return n;
 }
 
 bool report_ephemerals(struct admin_report *r, struct bytes *out)
 {
-    struct ephemerals_of e = {.r = r};
-    for (; r->at < r->n_owners && e.n < REPORT_PIECE; r->at++, e.n++) {
+    for (size_t n = 0; r->at < r->n_owners && n < REPORT_PIECE; r->at++, n++) {
         char key[24];
         snprintf(key, sizeof key, "%" PRId64, r->owners[r->at]);
         if (r->p) {
@@ -196,10 +188,9 @@ bool report_ephemerals(struct admin_report *r, struct bytes *out)
             report_put_hex(out, r->owners[r->at]);
             bytes_put(out, ":\n", 2);
         }
-        tree_each_ephemeral(zab_tree(core_zab(r->v->core)), r->owners[r->at], put_ephemeral, &e);
+        n += put_ephemerals(r, r->owners[r->at]);
         if (r->p) json_put_list_end(r->p);
     }
-    bytes_free(&e.path);
     if (r->at < r->n_owners) return true;
     if (r->p) json_put_end(r->p);
     return false;

@@ -150,8 +150,9 @@ static const struct conf_option options[] = {
      PROPERTY},
     {"guarantees", CONF_STRING, AT(guarantees), 0, 0, "apache",
      "selects which consistency anomalies of Apache ZooKeeper, such as stale reads, the server reproduces. apache: the "
-     "anomalies that appear under faults. strict: none. To enable a single anomaly, append a comma and its name (see "
-     "weak-guarantees.md). To disable an anomaly, put a minus sign before its name, as in `apache,-early-renewal`",
+     "anomalies that appear under faults, and Apache's order of children. strict: none. To enable a single anomaly, "
+     "append a comma and its name (see weak-guarantees.md). To disable an anomaly, put a minus sign before its name, "
+     "as in `apache,-early-renewal`",
      0},
     {"snapCount", CONF_INT, AT(core.snap_count), 2, INT32_MAX, "100000", "number of transactions between two snapshots",
      PROPERTY},

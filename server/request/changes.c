@@ -255,3 +255,8 @@ void changes_each(const struct changes *c, void (*fn)(void *arg, const struct ch
         for (const struct change *ch = s->value; ch; ch = ch->next_alike) fn(arg, ch);
     }
 }
+
+void changes_each_proposed(const struct changes *c, void (*fn)(void *arg, const struct change *ch), void *arg)
+{
+    for (size_t i = 0, count = c->count; i < count; i++) fn(arg, c->queue[c->first + i].change);
+}

@@ -95,5 +95,8 @@ void changes_end(struct changes *c, bool keep);
 
 /* Calls fn for each path with a pending change. */
 void changes_each(const struct changes *c, void (*fn)(void *arg, const struct change *ch), void *arg);
+/* Calls fn for each change of each proposal, the oldest first. So fn can get a change several times. fn may make
+ * further changes, which it does not get. */
+void changes_each_proposed(const struct changes *c, void (*fn)(void *arg, const struct change *ch), void *arg);
 
 #endif

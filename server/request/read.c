@@ -1,89 +1,9 @@
 /* Reads, which are answered from this server's tree. Source: FinalRequestProcessor.java (3.8.0); docs/apache/client.md
  * 6, semantics.md 8, 11. */
-#include <stdlib.h>
-
-#include "base/xalloc.h"
 #include "request/core_private.h"
 #include "wire/java_text.h"
 
-/* --- the order of getChildren --- */
-
-/* Apache ZooKeeper keeps the children of a znode in a java.util.HashSet, and returns them in
- * its order, which looks random but is the same for the same names. With WEAK_CHILD_ORDER, the order here is that one.
- */
-
-struct ordered_child {
-    struct slice name;
-    uint32_t bucket;
-    int32_t age; /* 0 for the oldest */
-};
-
-/* String.hashCode(), spread as in java.util.HashMap. */
-static uint32_t java_hash(struct slice name)
-{
-    uint32_t hash = 0;
-    for (int32_t at = 0; at < name.len;) {
-        uint32_t c = (uint32_t)java_char(name, &at);
-        if (c >= 0x10000) {
-            hash = 31 * hash + 0xd800 + ((c - 0x10000) >> 10);
-            c = 0xdc00 + ((c - 0x10000) & 0x3ff);
-        }
-        hash = 31 * hash + c;
-    }
-    return hash ^ hash >> 16;
-}
-
-/* A set that has grown larger keeps its buckets when it shrinks. The number of children is used instead. */
-static uint32_t buckets_for(int32_t n)
-{
-    uint32_t buckets = 8;
-    while ((uint32_t)n * 4 > buckets * 3) buckets *= 2;
-    return buckets;
-}
-
-static int by_bucket(const void *a, const void *b)
-{
-    const struct ordered_child *x = a, *y = b;
-    if (x->bucket != y->bucket) return x->bucket < y->bucket ? -1 : 1;
-    return (x->age > y->age) - (x->age < y->age);
-}
-
-/* Like znode_children_put(), in the order of Apache ZooKeeper. */
-static void children_put_hashed(const struct znode *n, struct bytes *b)
-{
-    int32_t count = znode_child_count(n), i = count;
-    struct ordered_child *all = xcalloc((size_t)count + 1, sizeof *all);
-    uint32_t mask = buckets_for(count) - 1;
-    for (const struct znode *c = znode_first_child(n); c; c = c->sibling_next) {
-        i--; /* the first child is the newest */
-        all[i] = (struct ordered_child){znode_name(c), java_hash(znode_name(c)) & mask, i};
-    }
-    qsort(all, (size_t)count, sizeof *all, by_bucket);
-    bytes_i32(b, count);
-    for (i = 0; i < count; i++) jute_put_string(b, all[i].name);
-    free(all);
-}
-
 /* --- ephemerals --- */
-
-struct ephemerals {
-    struct bytes *out;
-    struct slice prefix;
-    int32_t count;
-};
-
-static void put_ephemeral(void *arg, const struct znode *n)
-{
-    struct ephemerals *e = arg;
-    struct bytes path = {0};
-    znode_path(n, &path);
-    struct slice s = bytes_slice(&path);
-    if (e->prefix.len <= 0 || (s.len >= e->prefix.len && memcmp(s.p, e->prefix.p, (size_t)e->prefix.len) == 0)) {
-        jute_put_string(e->out, s);
-        e->count++;
-    }
-    bytes_free(&path);
-}
 
 static int32_t get_ephemerals(struct ask *a)
 {
@@ -94,11 +14,22 @@ static int32_t get_ephemerals(struct ask *a)
     while (trimmed.len > 0 && trimmed.p[trimmed.len - 1] <= ' ') trimmed.len--;
     while (trimmed.len > 0 && trimmed.p[0] <= ' ') trimmed = slice_of(trimmed.p + 1, (size_t)trimmed.len - 1);
     bool all = trimmed.len <= 0 || slice_equal(trimmed, SLICE_OF("/"));
-    struct ephemerals e = {a->out, all ? SLICE_NULL : req.path, 0};
-    size_t mark = bytes_waiting(a->out);
-    bytes_i32(a->out, 0);
-    tree_each_ephemeral(a->tree, a->cl->session, put_ephemeral, &e);
-    be32_put(a->out->data + a->out->head + mark, (uint32_t)e.count);
+
+    /* Apache filters a clone of the session's set. */
+    struct path_list paths = {0};
+    tree_list_ephemerals(a->tree, a->cl->session, &paths);
+    if (is_weak(a->c->config, WEAK_CHILD_ORDER)) {
+        java_keys_sort(paths.keys, paths.n, tree_ephemeral_bits(a->tree, a->cl->session));
+        java_keys_sort(paths.keys, paths.n, java_bits_grown(JAVA_BITS_CLONE, paths.n));
+    }
+
+    size_t selected = 0;
+    for (const struct java_key *key = paths.keys; key < paths.keys + paths.n; key++) {
+        if (all || (key->len >= req.path.len && memcmp(key->p, req.path.p, (size_t)req.path.len) == 0))
+            paths.keys[selected++] = *key;
+    }
+    java_keys_put(paths.keys, selected, a->out);
+    path_list_free(&paths);
     return 0;
 }
 
@@ -157,7 +88,7 @@ static int32_t read_put_children(struct ask *a, bool with_stat)
     int32_t err = read_find_znode(a, &req, &n);
     if (err != 0) return err;
     if (is_weak(a->c->config, WEAK_CHILD_ORDER))
-        children_put_hashed(n, a->out);
+        znode_children_put_hashed(n, a->out);
     else
         znode_children_put(n, a->out);
     if (with_stat) read_put_stat(a->out, n);

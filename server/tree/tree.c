@@ -149,7 +149,7 @@ static struct owner *owner_get(struct tree *t, int64_t session)
     struct owner *o = map_get(&t->owners, (uint64_t)session);
     if (o) return o;
     o = xmalloc(sizeof *o);
-    *o = (struct owner){.id = session};
+    *o = (struct owner){.id = session, .bits = JAVA_BITS_DEFAULT};
     list_init(&o->ephemerals);
     map_put(&t->owners, (uint64_t)session, o);
     return o;
@@ -172,6 +172,7 @@ static void owner_link(struct tree *t, struct znode *n)
     }
     struct owner *o = owner_get(t, znode_owner(n));
     o->had = true;
+    o->bits = java_bits_grown(o->bits, ++o->n_ephemerals);
     list_append(&o->ephemerals, &n->more->of_owner);
     t->ephemerals++;
 }
@@ -179,12 +180,12 @@ static void owner_link(struct tree *t, struct znode *n)
 static void owner_unlink(struct tree *t, struct znode *n)
 {
     if (znode_owner(n) == 0) return;
-    struct list *next = n->more->of_owner.next;
     list_remove(&n->more->of_owner);
     if (!znode_is_ephemeral(n)) return;
     t->ephemerals--;
-    if (!list_empty(next)) return; /* the neighbour is another entry, or the head of a list that is not empty */
-    owner_drop_if_idle(t, map_get(&t->owners, (uint64_t)znode_owner(n)));
+    struct owner *o = map_get(&t->owners, (uint64_t)znode_owner(n));
+    o->n_ephemerals--;
+    owner_drop_if_idle(t, o);
 }
 
 /* --- sessions --- */
@@ -194,6 +195,25 @@ void tree_each_ephemeral(const struct tree *t, int64_t session, void (*fn)(void 
     const struct owner *o = map_get(&t->owners, (uint64_t)session);
     if (!o) return;
     list_each(l, &o->ephemerals) fn(arg, znode_of_owner(l));
+}
+
+static void list_path(void *arg, const struct znode *n)
+{
+    struct path_list *paths = arg;
+    znode_path_put(n, &paths->text);
+    paths->n++;
+}
+
+void tree_list_ephemerals(const struct tree *t, int64_t session, struct path_list *paths)
+{
+    tree_each_ephemeral(t, session, list_path, paths);
+    path_list_index(paths, NULL);
+}
+
+uint8_t tree_ephemeral_bits(const struct tree *t, int64_t session)
+{
+    const struct owner *o = map_get(&t->owners, (uint64_t)session);
+    return o ? o->bits : JAVA_BITS_DEFAULT;
 }
 
 bool tree_had_ephemerals(const struct tree *t, int64_t session)
@@ -280,6 +300,7 @@ static void child_link(struct znode_more *parent, struct znode *n)
     if (n->sibling_next) n->sibling_next->sibling_prev = n;
     parent->first_child = n;
     parent->n_children++;
+    parent->child_bits = java_bits_grown(parent->child_bits, (size_t)parent->n_children);
 }
 
 /* Not during a snapshot, which refers to places. */

@@ -14,6 +14,7 @@
 
 #include "base/bytes.h"
 #include "base/slice.h"
+#include "tree/java_set.h"
 #include "tree/znode.h"
 #include "wire/proto.h"
 #include "wire/snap_stream.h"
@@ -74,6 +75,11 @@ void tree_each_quota_sums(const struct tree *t, void (*fn)(void *arg, const stru
 /* Calls fn for each ephemeral of a session, in order of creation. fn must not change the tree. */
 void tree_each_ephemeral(const struct tree *t, int64_t session, void (*fn)(void *arg, const struct znode *n),
                          void *arg);
+
+/* Fills an empty list with the paths of these ephemerals, in the same order, and creates its keys. */
+void tree_list_ephemerals(const struct tree *t, int64_t session, struct path_list *paths);
+/* Returns the size of the table in which Apache ZooKeeper stores these paths, for java_keys_sort(). */
+uint8_t tree_ephemeral_bits(const struct tree *t, int64_t session);
 
 /* Returns true if the session has or had ephemerals since the tree was loaded. */
 bool tree_had_ephemerals(const struct tree *t, int64_t session);

@@ -52,7 +52,9 @@ void acl_table_free(struct acl_table *a);
 struct owner {
     int64_t id;
     struct list ephemerals; /* struct znode_more, of_owner */
+    uint32_t n_ephemerals;
     int32_t timeout_ms;
+    uint8_t bits; /* the size of Apache's table of the ephemerals (java_set.h) */
     bool open; /* between createSession and closeSession */
     bool had;  /* has or had an ephemeral */
 };

@@ -9,6 +9,7 @@
 #include "base/list.h"
 #include "base/map.h"
 #include "base/xalloc.h"
+#include "tree/java_set.h"
 
 enum { TABLES = 2, TIDIED_AT_ONCE = 500 };
 
@@ -17,6 +18,7 @@ struct watched_path {
     struct chain by_text;
     struct watch *watches;
     uint32_t count[TABLES];
+    uint32_t serial; /* of the data watch with which the path became watched */
     uint32_t len;
     char text[];
 };
@@ -26,7 +28,8 @@ struct watcher {
     struct watch *watches;
     uint32_t count[TABLES];
     uint32_t recursive;
-    bool gone; /* its connection is closed; its watches are freed in steps */
+    uint8_t bits; /* the size of Apache's table of its data watches */
+    bool gone;    /* its connection is closed; its watches are freed in steps */
     struct watcher *tidied_next;
 };
 
@@ -36,6 +39,7 @@ struct watch {
     struct watcher *watcher;
     struct watch *path_next, **path_at; /* path_at, watcher_at: the pointer that points to this struct */
     struct watch *watcher_next, **watcher_at;
+    uint32_t serial;       /* of the data watch */
     uint8_t modes[TABLES]; /* of enum watch_mode; at least one is not 0 */
 };
 
@@ -47,6 +51,8 @@ struct watches {
     struct watcher *untidied; /* closed ones that still have watches */
     size_t recursive;         /* number of recursive watches; if 0, ancestors need not be checked */
     size_t counts[TABLES], path_counts[TABLES], watcher_counts[TABLES];
+    uint32_t serial; /* counts the added data watches */
+    uint8_t bits;    /* the size of Apache's table of the paths with a data watch */
     int64_t *firing; /* reusable memory for struct notified_clients */
     size_t firing_cap;
 };
@@ -58,6 +64,22 @@ struct notified_clients {
 };
 
 /* --- scanning in steps --- */
+
+/* Calls fn for each watch of a path in a table, and returns their number. */
+static size_t visit_path(const struct watches *w, enum watch_table table, const struct watched_path *p,
+                         watch_each_fn *fn, void *arg)
+{
+    size_t seen = 0;
+    for (const struct watch *watch = p->count[table] > 0 ? p->watches : NULL; watch; watch = watch->path_next) {
+        if (!watch->modes[table] || watch->watcher->gone) continue;
+        fn(arg, &(struct watch_seen){.path = slice_of(p->text, p->len),
+                                     .client = watch->watcher->client,
+                                     .in_server = {p->serial, w->bits},
+                                     .in_client = {watch->serial, watch->watcher->bits}});
+        seen++;
+    }
+    return seen;
+}
 
 static uint64_t reversed(uint64_t x)
 {
@@ -82,12 +104,7 @@ bool watch_scan(const struct watches *w, enum watch_table table, uint64_t *at, s
         for (const struct chain *c = chains_at(&w->paths, bucket); c; c = c->next) {
             const struct watched_path *p = list_entry(c, struct watched_path, by_text);
             bool elsewhere = (c->hash & (w->paths.cap - 1)) != bucket; /* its bucket has not been moved yet */
-            if (elsewhere || p->count[table] == 0) continue;
-            for (const struct watch *watch = p->watches; watch; watch = watch->path_next) {
-                if (!watch->modes[table] || watch->watcher->gone) continue;
-                fn(arg, (struct slice){(const uint8_t *)p->text, (int32_t)p->len}, watch->watcher->client);
-                seen++;
-            }
+            if (!elsewhere) seen += visit_path(w, table, p, fn, arg);
         }
         *at += step;
     } while (*at != 0 && seen < max && ++visited < EMPTY_MAX);
@@ -193,6 +210,18 @@ static struct watch *watch_make(struct watches *w, struct watched_path *path, st
     return watch;
 }
 
+/* Records the place of a new data watch in Apache's sets. The set of a client is replaced after it was empty. */
+static void watch_take_place(struct watches *w, struct watch *watch)
+{
+    struct watcher *watcher = watch->watcher;
+    uint32_t of_client = watcher->count[WATCH_DATA];
+    watch->serial = ++w->serial;
+    if (watch->path->count[WATCH_DATA] == 1) watch->path->serial = watch->serial;
+
+    watcher->bits = java_bits_grown(of_client > 1 ? watcher->bits : JAVA_BITS_DEFAULT, of_client);
+    w->bits = java_bits_grown(w->bits, w->path_counts[WATCH_DATA]);
+}
+
 /* All changes of modes go through here, which updates the counters. */
 static void watch_become(struct watches *w, struct watch *watch, enum watch_table table, unsigned to)
 {
@@ -204,6 +233,7 @@ static void watch_become(struct watches *w, struct watch *watch, enum watch_tabl
         w->counts[table]++;
         if (watch->path->count[table]++ == 0) w->path_counts[table]++;
         if (watch->watcher->count[table]++ == 0) w->watcher_counts[table]++;
+        if (table == WATCH_DATA) watch_take_place(w, watch);
     } else if (from && !to) {
         w->counts[table]--;
         if (--watch->path->count[table] == 0) w->path_counts[table]--;
@@ -282,6 +312,7 @@ struct watches *watches_new(uint64_t seed)
 {
     struct watches *w = xcalloc(1, sizeof *w);
     w->seed = seed;
+    w->bits = JAVA_BITS_DEFAULT;
     return w;
 }
 
@@ -385,6 +416,13 @@ void watch_each_of_client(const struct watches *w, int64_t client, watch_modes_f
     const struct watcher *watcher = map_get(&w->watchers, (uint64_t)client);
     for (const struct watch *watch = watcher ? watcher->watches : NULL; watch; watch = watch->watcher_next)
         fn(arg, slice_of(watch->path->text, watch->path->len), watch->modes[WATCH_DATA], watch->modes[WATCH_CHILD]);
+}
+
+void watch_each_of_path(const struct watches *w, enum watch_table table, struct slice path, watch_each_fn *fn,
+                        void *arg)
+{
+    const struct watched_path *p = path_get(w, path);
+    if (p) visit_path(w, table, p, fn, arg);
 }
 
 size_t watch_count(const struct watches *w)

@@ -52,11 +52,26 @@ size_t watch_client_count(const struct watches *w, enum watch_table table);
 typedef void watch_modes_fn(void *arg, struct slice path, unsigned data_modes, unsigned child_modes);
 void watch_each_of_client(const struct watches *w, int64_t client, watch_modes_fn *fn, void *arg);
 
+/* The place of a path in one of Apache's sets (java_set.h). It is valid only for the data table. */
+struct watch_place {
+    uint32_t serial; /* higher for a path that was added later, until the counter wraps around */
+    uint8_t bits;
+};
+
+struct watch_seen {
+    struct slice path;
+    int64_t client;
+    struct watch_place in_server, in_client; /* among all watched paths, and among those of the client */
+};
+
 /* Calls fn for each path of a table and each of its clients, in steps. Start with *at = 0 and repeat until it returns
  * false. A step ends after a whole path once fn was called max times. A watch that exists during the whole scan is
  * reported exactly once, even if other watches change between the steps. */
-typedef void watch_each_fn(void *arg, struct slice path, int64_t client);
+typedef void watch_each_fn(void *arg, const struct watch_seen *watch);
 bool watch_scan(const struct watches *w, enum watch_table table, uint64_t *at, size_t max, watch_each_fn *fn,
                 void *arg);
+/* Calls fn for each client that watches a path in a table. */
+void watch_each_of_path(const struct watches *w, enum watch_table table, struct slice path, watch_each_fn *fn,
+                        void *arg);
 
 #endif

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/xalloc.h"
+#include "tree/java_set.h"
 #include "wire/proto.h"
 
 enum { ROOM_MIN = sizeof(uint8_t *), ROOM_MAX = UINT8_MAX };
@@ -127,6 +128,22 @@ void znode_children_put(const struct znode *n, struct bytes *b)
     }
 }
 
+void znode_children_put_hashed(const struct znode *n, struct bytes *b)
+{
+    size_t count = (size_t)znode_child_count(n), at = count;
+    if (count < 2) {
+        znode_children_put(n, b);
+        return;
+    }
+
+    struct java_key *keys = xmalloc(count * sizeof *keys);
+    for (const struct znode *child = znode_first_child(n); child; child = child->sibling_next)
+        keys[--at] = java_key_of(znode_name(child));
+    java_keys_sort(keys, count, n->more->child_bits);
+    java_keys_put(keys, count, b);
+    free(keys);
+}
+
 /* --- creation and deletion --- */
 
 static size_t room_for(struct slice data)
@@ -147,7 +164,7 @@ struct znode *znode_new(struct znode *parent, struct slice name, struct slice da
     struct znode *n;
     if (stat->ephemeral_owner != 0) {
         more = xmalloc(sizeof *more + size);
-        *more = (struct znode_more){.owner = stat->ephemeral_owner};
+        *more = (struct znode_more){.owner = stat->ephemeral_owner, .child_bits = JAVA_BITS_CHILDREN};
         list_init(&more->of_owner);
         n = (struct znode *)(more + 1);
     } else {
@@ -187,7 +204,7 @@ struct znode_more *znode_more(struct znode *n)
 {
     if (n->more) return n->more;
     n->more = xmalloc(sizeof *n->more);
-    *n->more = (struct znode_more){.pzxid = n->czxid};
+    *n->more = (struct znode_more){.pzxid = n->czxid, .child_bits = JAVA_BITS_CHILDREN};
     list_init(&n->more->of_owner);
     return n->more;
 }

@@ -1,6 +1,6 @@
 /* A single znode: its fields and their memory layout. Source of the fields: DataNode.java, StatPersisted (3.8.0).
  *
- * The read path allocates no memory. A znode needs its data plus about 125 bytes: one allocation with its name and
+ * Reading data allocates no memory. A znode needs its data plus about 125 bytes: one allocation with its name and
  * data, one hash table over (parent, name), siblings in an intrusive list, shared ACLs, and a separate part for what
  * only parents or ephemerals need. */
 #ifndef TREE_ZNODE_H
@@ -18,7 +18,7 @@
 /* Fields that most znodes do not need. A leaf without them has no owner, never had a child, and still has its first
  * ACL. */
 struct znode_more {
-    struct znode *first_child; /* children in no particular order */
+    struct znode *first_child; /* the newest child; its siblings follow by age */
     /* On the list of the session's ephemerals, or of the tree's containers and TTL znodes; otherwise empty. */
     struct list of_owner;
     int64_t owner; /* the stored ephemeralOwner: a session, a container, a TTL, or 0; it never changes */
@@ -27,6 +27,7 @@ struct znode_more {
     int32_t cversion; /* number of created children */
     int32_t aversion;
     bool of_session; /* the owner looks like a TTL, but was an open session when the znode was added */
+    uint8_t child_bits; /* the size of Apache's table of the children (java_set.h) */
 };
 
 /* Znodes are kept small, because trees are large; tests/bench/README.md has the size of a znode. One allocation
@@ -113,8 +114,10 @@ size_t znode_path_len(const struct znode *n);
 void znode_path(const struct znode *n, struct bytes *b);
 /* Appends the path as an ustring; "" for the root, as in snapshots. */
 void znode_path_put(const struct znode *n, struct bytes *b);
-/* Appends the names of the children as vector<ustring>. */
+/* Appends the names of the children as vector<ustring>, the newest first. */
 void znode_children_put(const struct znode *n, struct bytes *b);
+/* Does the same in the order of Apache ZooKeeper. */
+void znode_children_put_hashed(const struct znode *n, struct bytes *b);
 
 /* --- for server/tree only --- */
 

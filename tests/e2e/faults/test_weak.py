@@ -480,9 +480,9 @@ class Faults(Ensemble):
 
 
 class NoFaults(Ensemble):
-    """The behaviours that appear at any time. zkserver has them only if they are named."""
+    """The behaviours that appear at any time. zkserver has them only if they are named, except for `child-order`."""
 
-    names = "late-close,old-reads,late-events,child-order"
+    names = "late-close,old-reads,late-events"
 
     def begin(self, n=3):
         super().begin("guarantees=apache," + self.names, n=n)
@@ -594,6 +594,13 @@ class OnlyOurs(Ensemble):
         self.begin("guarantees=strict", *self.LOCAL)
         attempt = self.create_and_reconnect(*self.roles()[1:])
         self.assertEqual([n for n in range(100) if attempt()], [])
+
+    def test_only_the_json_of_status_lists_the_default_order(self):
+        for guarantees, is_on, text in (("apache", True, []), ("apache,-child-order", False, []), ("child-order", True, ["child-order"]),
+                                        ("old-write,child-order", True, ["old-write"])):
+            self.begin("guarantees=" + guarantees, n=1)
+            self.assertEqual("child-order" in self.roles()[0]["weak"], is_on)
+            self.assertEqual(re.findall(r"^weak +(.*)", self.ok(self.folder, "status"), re.M), text)
 
     @harness.slow
     def test_production(self):

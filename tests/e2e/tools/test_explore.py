@@ -91,6 +91,23 @@ client.stop()
         self.assertIn(results["create /me:session expired"]["result"], ("reported", "handled"))
 
     @harness.slow
+    def test_a_command_that_needs_the_order_of_apache(self):
+        """Apache ZooKeeper lists c1 before c2. Without `child-order`, the newer c2 is first."""
+        text = CONNECT + 'client.ensure_path("/w/c1")\nclient.ensure_path("/w/c2")\nassert client.get_children("/w") == %r\nclient.stop()\n'
+        apache, newest_first = ["c1", "c2"], ["c2", "c1"]
+        for expected, options, status in ((apache, [], 1), (newest_first, [], 1), ([], [], 4),
+                                          (apache, ["--set", "guarantees=apache,-old-write"], 1),
+                                          (apache, ["--set", "guarantees=strict"], 4),
+                                          (newest_first, ["--set", "guarantees=apache,-old-write"], 1),
+                                          (newest_first, ["--set", "guarantees=apache,child-order"], 4)):
+            got, out, err = self.explore(text % expected, "--json", "--faults", "other-order", "--jobs", "1", *options)
+            self.assertEqual(got, status, (expected, options, out, err))
+            self.assertEqual("order of Apache ZooKeeper" in err, expected == apache and status == 1, err)
+            if status == 1:
+                self.assertEqual(json.loads(out.splitlines()[0])["cause"]["key"], "child-order")
+        self.assertEqual(self.explore(text % apache, "--races")[0], 0)
+
+    @harness.slow
     def test_a_late_event(self):
         """The command expects the event soon after the other session has sent its write. A correct one waits for it. The fault delays
         the event by 0.2 s, and a slow machine can only add to that."""

@@ -9,6 +9,7 @@
 #include "launcher/testing/output/test_output.h"
 #include "launcher/tools/explore/judge/aliases.h"
 #include "launcher/tools/explore/plan/races.h"
+#include "launcher/tools/explore/run/child_order.h"
 #include "os/process/loan.h"
 
 enum {
@@ -206,9 +207,9 @@ static const struct run *run_alone(struct observation *x, struct pool *p, const 
 }
 
 /* Runs at the same time are faster. If the command fails only then, or has a fixed port, the runs follow each other. */
-void observe_usual(struct observation *x, struct pool *p)
+static const struct run *run_usual(struct observation *x, struct pool *p)
 {
-    long jobs = p->jobs;
+    long jobs = p->jobs = p->o->jobs;
     begin(x, p->o);
     x->overlap = true;
     x->seeks_ports = jobs > 1 && !p->o->setup.sandbox;
@@ -219,12 +220,12 @@ void observe_usual(struct observation *x, struct pool *p)
         if (seeks_port && !runs_fixed_port(x->runs, USUAL_RUNS)) p->jobs = jobs;
         runs_print_notes(x->runs, USUAL_RUNS, p->jobs < jobs);
     }
-    conclude(x, p, failed);
+    return failed;
 }
 
 /* The data of these runs are right in any order of the sessions. Earlier runs only measure the pauses between requests,
  * because a race can make them fail. The second run begins with another session. */
-void observe_in_turns(struct observation *x, struct pool *p)
+static const struct run *run_in_turns(struct observation *x, struct pool *p)
 {
     struct point second = {.nth = 1, .fault = POINT_LATE};
     int64_t gap_us = 0;
@@ -236,9 +237,34 @@ void observe_in_turns(struct observation *x, struct pool *p)
     }
     x->order.turns_us = within(TURN_TIMES * gap_us, TURN_LEAST_US, TURN_MOST_US);
     if (x->runs[0].log.n > 0) second.name = xstrdup(x->runs[0].log.list[0].name);
-    conclude(x, p, run_series(x, p, 0, USUAL_RUNS, second.name ? &second : NULL));
+    const struct run *failed = run_series(x, p, 0, USUAL_RUNS, second.name ? &second : NULL);
     x->runs[1].point = NULL;
     point_free(&second);
+    return failed;
+}
+
+/* A command that fails may assume Apache's order of children. If one run passes with that order, all runs use it.
+ * run_all: fills the runs, and returns the first one that has failed, or NULL. */
+static void observe(struct observation *x, struct pool *p,
+                    const struct run *(*run_all)(struct observation *x, struct pool *p))
+{
+    const struct run *failed = run_all(x, p);
+    if (failed && child_order_is_visible(&failed->log) && pool_use_apache_order(p)) {
+        failed = run_series(x, p, 0, 1, NULL);
+        if (!failed) failed = run_all(x, p);
+        if (!failed && p->exit == EXIT_DONE) child_order_print_note();
+    }
+    conclude(x, p, failed);
+}
+
+void observe_usual(struct observation *x, struct pool *p)
+{
+    observe(x, p, run_usual);
+}
+
+void observe_in_turns(struct observation *x, struct pool *p)
+{
+    observe(x, p, run_in_turns);
 }
 
 /* A service is made to be started again, and does not exit, so it needs no such run. */

@@ -23,7 +23,8 @@ struct observation {
 };
 
 /* Both run the command USUAL_RUNS times, and fill the observation. If the command fails or sends no request, they call
- * pool_fail(). The second one lets the sessions send one after the other, for --races. */
+ * pool_fail(). They can switch the pool to Apache's order of children (child_order.h). The second one lets the sessions
+ * send one after the other, for --races. */
 void observe_usual(struct observation *x, struct pool *p);
 void observe_in_turns(struct observation *x, struct pool *p);
 

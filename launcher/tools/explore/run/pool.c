@@ -8,6 +8,7 @@
 #include "base/xalloc.h"
 #include "launcher/system/exits.h"
 #include "launcher/terminal/progress.h"
+#include "launcher/tools/explore/run/child_order.h"
 #include "os/clock.h"
 
 enum {
@@ -19,6 +20,8 @@ void pool_open(struct pool *p, const struct explore_options *o)
 {
     /* One slot more, in which the ensemble of the next run starts while the others run. */
     *p = (struct pool){.o = o, .jobs = o->jobs, .n_slots = (size_t)(o->jobs + o->idle_jobs + o->spare_jobs) + 1};
+    p->setup = o->setup;
+    if (child_order_turn_off(o->setup.ensemble, &p->newest_first)) p->setup.ensemble = &p->newest_first;
     p->first = p->last = load_now();
     p->slots = xcalloc(p->n_slots, sizeof *p->slots);
 }
@@ -29,6 +32,14 @@ void pool_close(struct pool *p)
         if (p->slots[i].used) run_free(&p->slots[i].run);
     free(p->slots);
     own_ensembles_await();
+    setting_map_free(&p->newest_first.topology.settings);
+}
+
+bool pool_use_apache_order(struct pool *p)
+{
+    bool changes = p->setup.ensemble == &p->newest_first;
+    p->setup.ensemble = p->o->setup.ensemble;
+    return changes;
 }
 
 void pool_fail(struct pool *p, int exit, char *why)
@@ -83,7 +94,7 @@ static void boot_all(struct pool *p, size_t due)
         if (p->slots[i].used) continue;
         p->slots[i] = (struct pool_slot){.used = true};
         char *why = NULL;
-        if (!run_boot(&p->slots[i].run, &p->o->setup, &why)) pool_fail(p, EXIT_NO_ENSEMBLE, why);
+        if (!run_boot(&p->slots[i].run, &p->setup, &why)) pool_fail(p, EXIT_NO_ENSEMBLE, why);
         ready++;
     }
 }

@@ -20,6 +20,8 @@ struct pool {
     struct pool_slot *slots;
     size_t n_slots;
     /* Private. */
+    struct run_setup setup; /* that of the options, possibly with the ensemble `newest_first` */
+    struct cluster_handle_options newest_first;
     struct load first, last; /* before the first run, and at the last measurement */
     long spare;              /* number of runs that may start beyond `jobs` until the next measurement */
 };
@@ -40,6 +42,10 @@ void pool_open(struct pool *p, const struct explore_options *o);
 void pool_close(struct pool *p);
 /* Ends everything, unless an earlier failure has done so. Takes ownership of why, which may be NULL. */
 void pool_fail(struct pool *p, int exit, char *why);
+
+/* Gives the next runs Apache's order of children (child_order.h). Returns false if they have it already, or if the user
+ * has chosen the other order. */
+bool pool_use_apache_order(struct pool *p);
 
 /* Advances the runs, passes on those that are over, and starts those that are due. */
 void pool_step(struct pool *p, const struct pool_work *work);

@@ -133,11 +133,10 @@ struct seen_watches {
     int calls;
 };
 
-static void see(void *arg, struct slice path, int64_t client)
+static void see(void *arg, const struct watch_seen *watch)
 {
     struct seen_watches *s = arg;
-    uint64_t n = strtoull((const char *)path.p + 1, NULL, 10) + 1; /* the memory after the path begins with a digit */
-    (void)client;
+    uint64_t n = strtoull((const char *)watch->path.p + 1, NULL, 10) + 1; /* the path ends with a dot */
     map_put(&s->counts, n, (void *)((uintptr_t)map_get(&s->counts, n) + 1));
     s->calls++;
 }

@@ -89,7 +89,7 @@ TEST(a_set_is_written_as_it_is_read)
 
 /* --- the documentation --- */
 
-static void put_table(struct bytes *b, const char *title, bool which)
+static void put_table(struct bytes *b, const char *title, bool under_faults)
 {
     bytes_printf(b,
                  "\n## %s\n\n| name | what a client sees | cause in Apache ZooKeeper | affected programs | remedy |\n",
@@ -99,7 +99,8 @@ static void put_table(struct bytes *b, const char *title, bool which)
         const struct weak_behaviour *w = &weak_behaviours[i];
         const char *remedy = client_causes[client_cause_of_weak((enum weak)i)].remedy;
         ck_assert_msg(*remedy, "%s has no cause", w->name);
-        if (w->usual == which)
+        bool needs_fault = w->usual && i != WEAK_CHILD_ORDER;
+        if (needs_fault == under_faults)
             bytes_printf(b, "| `%s` | %s | %s | %s | %.*s |\n", w->name, w->experience, w->origin, w->reveals,
                          (int)strlen(remedy) - 1, remedy);
     }
@@ -537,6 +538,25 @@ TEST(children_have_the_order_of_a_hash_set)
     ask_create(&d, 0, 1, "/p/h", "", 0);
     ck_assert_str_eq(children("/p"), "BB Aa a b g h i ");
     ck_assert_str_eq(children("/p/h"), "");
+}
+
+/* "/BB" and "/Aa" have the same hash, and "/a" has an earlier bucket. The first _i znodes are applied. */
+TEST_LOOP(the_end_of_a_session_sorts_its_pending_ephemerals_with_the_others, 0, 4)
+{
+    static const char *const paths[] = {"/BB", "/a", "/Aa"};
+    turn_on(WEAK_CHILD_ORDER);
+    client_connects(&d, 0);
+    client_connects(&d, 1);
+    ask_raw(&d, 1, 1, OP_ADD_WATCH, SLICE_OF("\0\0\0\1/\0\0\0\1"));
+    for (int i = 0; i < 3; i++) {
+        d.holds_disk = i >= _i;
+        ask_create(&d, 0, i + 1, paths[i], "", MODE_EPHEMERAL);
+    }
+    ask_raw(&d, 0, 4, OP_CLOSE_SESSION, SLICE_NULL);
+    driver_persist(&d);
+    ck_heard(&d, 1,
+             "1 OK, event created /BB, event created /a, event created /Aa, "
+             "event deleted /a, event deleted /BB, event deleted /Aa");
 }
 
 TEST_LOOP(a_parent_is_not_empty_until_the_end_of_a_session_is_applied, 0, 2)
