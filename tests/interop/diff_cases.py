@@ -2,6 +2,8 @@
 import collections
 import re
 
+from diff_make import make_churn
+
 Case = collections.namedtuple("Case", "name steps servers options new")
 CASES = []
 WORLD = [[31, "world", "anyone"]]
@@ -307,6 +309,15 @@ case("TTL znodes that outlived their time go", HELLO, [1, "connect"], ["createTT
      ["until gone", "/short", ["createTTL", "/short", "x", WORLD, 5, 200]], ["multi", ["createTTL", "/full", "x", WORLD, 5, 200], ["create", "/full/x"]],
      ["until gone", "/next", ["createTTL", "/next", "x", WORLD, 5, 300]], ["getChildren2", "/"], ["until gone", "/full", ["delete", "/full/x"]],
      ["createContainer", "/c"], ["create", "/c/x"], ["until gone", "/c", ["delete", "/c/x"]], ["getChildren", "/"], servers=(1,), **TTL)
+
+# -- the order of sets
+
+for seed, servers in ((1, 1), (2, 1), (3, 3)):
+    case("random creates and deletes %d" % seed, *make_churn(seed), servers=(servers,))
+# Apache's copy of a set with 3, 6 or 12 paths is exactly three quarters full.
+case("the order of ephemerals", HELLO, ["create", "/svc"], ["addWatch", "/svc", 1], *(step for count in (2, 3, 6, 12, 13) for step in (
+    [1, "connect", {"server": 1}], *([1, "create", "/svc/%s-%d" % ("abc"[n % 3] * n, count), "", WORLD, 1] for n in range(count)),
+    [1, "getEphemerals", "/"], [1, "getEphemerals", "/svc/a"], [0, "look", "states"], [1, "closeSession"])))
 
 # -- limits
 

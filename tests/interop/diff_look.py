@@ -1,6 +1,8 @@
 """Compares the output for operators during a sequence: the words and admin pages of every member, without values that depend on time and
 place. Both sides are compared repeatedly until they are equal or a deadline has passed, because a connection and its watches are removed a
-moment after the client has disconnected."""
+moment after the client has disconnected.
+
+Paths are compared in their order. Sessions and connections are sorted, because Apache's order depends on their ids and addresses."""
 import http.client
 import json
 import re
@@ -150,17 +152,23 @@ class Looker:
         return text.splitlines() if apache_since(3, 10) else re.sub(r"^\d+ connections", "", text).splitlines()
 
     def groups(self, text):
-        return sorted("%s %s" % (head, sorted(rest.splitlines())) for head, rest in
-                      re.findall(r"^(\S.*)\n((?:\t.*\n)*)", self.named(text), re.M) if rest or apache_since(3, 10))
+        """Returns each line that is not indented, with the list of the indented lines below it."""
+        found = re.findall(r"^(\S.*)\n((?:\t.*\n)*)", text, re.M)
+        return [(self.named(head), self.named(rest).splitlines()) for head, rest in found if rest or apache_since(3, 10)]
 
-    wchc = wchp = groups
+    def wchc(self, text):
+        return sorted("%s %s" % (session, watched(paths)) for session, paths in self.groups(text))
+
+    def wchp(self, text):
+        return ["%s %s" % (path, sorted(sessions)) for path, sessions in self.groups(text)]
 
     def dump(self, text):
         """The bucket of an entry depends on the time."""
         if self.side.engine == "apache":
             text = self.without_closed(text)
         text = re.sub(r"Sets \(\d+\)", "Sets", re.sub(r"^\d+ expire at .*\n", "", text, flags=re.M))
-        return self.groups(re.sub(r"(Connections Sets)/\(\d+\)", r"\1", text))
+        groups = self.groups(re.sub(r"(Connections Sets)/\(\d+\)", r"\1", text))
+        return sorted("%s %s" % (head, rest if all(line.startswith("\t/") for line in rest) else sorted(rest)) for head, rest in groups)
 
     def without_closed(self, text):
         """Apache sometimes lists a closed connection until it would have expired. A newer connection can have its port or its session."""
@@ -187,9 +195,10 @@ class Looker:
             if key == "expiry_time_to_session_ids":
                 return sorted(self.session(sid) for sids in value.values() for sid in sids)
             if key in ("session_id_to_ephemeral_paths", "session_id_to_watched_paths"):
-                return sorted("%s %s" % (self.session(int(sid)), sorted(paths)) for sid, paths in value.items() if paths or apache_since(3, 10))
+                order = watched if key == "session_id_to_watched_paths" else list
+                return sorted("%s %s" % (self.session(int(sid)), order(paths)) for sid, paths in value.items() if paths or apache_since(3, 10))
             if key == "path_to_session_ids":
-                return {path: sorted(map(self.session, sids)) for path, sids in value.items()}
+                return ["%s %s" % (path, sorted(map(self.session, sids))) for path, sids in value.items()]
             if "remote_socket_address" in value:
                 return self.connection(value)
             return {k: self.field(k, v) for k, v in value.items() if k in ("error", "command") or isinstance(v, (dict, list))
@@ -205,6 +214,11 @@ class Looker:
         return {"of": name, "session_id": self.session(value["session_id"]), "last_zxid": self.zxid(value["last_zxid"]),
                 **{k: v for k, v in value.items() if k not in ("remote_socket_address", "session_id", "last_zxid", "established")
                    and not TIMED.match(k)}, "session_timeout": value["session_timeout"]}
+
+
+def watched(paths):
+    """Up to 3.9.6, Apache keeps the table of a connection whose last watch has fired, so the order of its later watches can differ."""
+    return paths if apache_since(3, 10) else sorted(paths)
 
 
 def flat(value, path=""):

@@ -239,3 +239,22 @@ class Maker:
 def make(seed, length, servers):
     """Returns the sequence of a seed, with a comparison of the output for operators at its end."""
     return Maker(seed, servers).sequence(length) + [[0, "look", "states"]]
+
+
+def make_churn(seed):
+    """Returns a sequence in which the sets of children, ephemerals and watches grow and shrink, and are listed in between."""
+    rnd = random.Random(seed)
+    names = ["Aa", "BB", "AaBB", "BBAa", "z\u00fcrich", "\u4e2d\u6587-name", *("job-%010d" % n for n in range(12)),
+             *("%x" % rnd.getrandbits(rnd.randrange(8, 160)) for _ in range(40))]
+    absent, present = sorted({"/set/" + name for name in names}), []
+    steps = [[0, "connect"], [1, "connect", {"server": 1}], [0, "create", "/set"], [0, "addWatch", "/set", 1]]
+    for size in (rnd.randrange(2, 14), rnd.randrange(25, 50), rnd.randrange(2, 8), rnd.randrange(8, 24), rnd.randrange(2, 14)):
+        while len(present) != size:
+            grows = len(present) < size if rnd.random() < 0.85 else len(present) < 2
+            source, target = (absent, present) if grows else (present, absent)
+            path = source.pop(rnd.randrange(len(source)))
+            target.append(path)
+            writes = [["create", path, "", ACLS[0], 1], ["getChildren", path, rnd.random() < 0.2], ["exists", rnd.choice(present or absent), True]]
+            steps.append([1, "batch", *(writes if grows else [["delete", path]]), ["getChildren", "/set"], ["getEphemerals", "/"]])
+        steps.append([0, "look", "states"])
+    return steps + [[1, "closeSession"]]

@@ -277,8 +277,9 @@ class Side:
             self.step(step)
             for label in sorted(self.conns):
                 self.barrier(label)
-            if "closeSession" in json.dumps(step) or step[1] == "until gone":
-                self.lines.sort()  # the order in which the session's ephemerals are deleted is undefined
+            if step[1] == "until gone":
+                self.lines.sort(key=lambda line: line.split(":")[0])  # the connections are polled in turns, so only each one has an order
+            if "closeSession" in json.dumps(step):
                 self.forget_last_events(step[0])
             self.lines.append("zxid %s" % self.names.zxid(self.zxid))
             transcript.append(self.lines)

@@ -21,6 +21,7 @@ Strings are encoded in UTF-8; an invalid byte is written as \\udc80 + (byte - 0x
 import re
 import struct
 import time
+import zlib
 
 import wire
 from wire import b, i, q, vec
@@ -68,7 +69,7 @@ def show(value):
     text = ascii(value.decode("utf-8", "surrogateescape"))
     if "server.1=127" in text:
         text = re.sub(r":\d+", ":PORT", text)
-    return text if len(text) < 100 else "%s...(%d bytes)" % (text[:60], len(value))
+    return text if len(text) < 100 else "%s...(%d bytes, CRC %x)" % (text[:60], len(value), zlib.crc32(text.encode()))
 
 
 class Names:
@@ -121,7 +122,7 @@ def read_stat(r, n):
 
 
 def read_paths(r, n):
-    return "[%s]" % " ".join(sorted(show(r.buf()) for _ in range(r.take("i"))))
+    return "[%s]" % " ".join(show(r.buf()) for _ in range(r.take("i")))
 
 
 def read_paths_stat(r, n):
@@ -129,6 +130,7 @@ def read_paths_stat(r, n):
 
 
 def read_ids(r, n):
+    """The order of a client's identities differs: see docs/apache/rare-differences.md."""
     return "[%s]" % " ".join(sorted("%s:%s" % (show(r.buf()), show(r.buf())) for _ in range(r.take("i"))))
 
 
