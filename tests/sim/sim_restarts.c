@@ -1,6 +1,7 @@
 /* Kills and starts servers, and checks the time of each recovery. */
 #include "tests/sim/sim_restarts.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -168,6 +169,7 @@ static enum schedule_result run_schedule(const struct schedule *plan, enum trace
     for (int i = 0; i < w->n_servers; i++) server_boot(&w->servers[i]);
     await_recovery(w);
 
+    assert(w->n_servers > 0);
     server_kill(&w->servers[w->n_servers - 1]);
     enum schedule_result result = run_steps(w, plan->step) ? SCHEDULE_PASSED : SCHEDULE_TOO_LATE;
     for (int i = 0; i < w->n_servers; i++)

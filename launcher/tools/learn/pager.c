@@ -1,6 +1,7 @@
 /* Divides the text of a lesson into pages. */
 #include "launcher/tools/learn/pager.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -33,6 +34,7 @@ static bool fits(const struct pager *p, struct slice text)
 /* Returns the text before the next empty line. */
 static struct slice first_paragraph(struct slice text)
 {
+    assert(text.p);
     for (struct slice rest = text, line; text_line(&rest, &line);)
         if (line.len == 0 && line.p > text.p) return slice_of(text.p, (size_t)(line.p - text.p));
     return text;
@@ -63,7 +65,8 @@ char *pager_ask(const char *prompt)
     char *line = NULL;
     size_t size = 0;
     if (getline(&line, &size, stdin) > 0) {
-        line[strcspn(line, "\r\n")] = '\0';
+        char *end = strpbrk(line, "\r\n");
+        if (end) *end = '\0';
         if (strcasecmp(line, "q") != 0) return line;
     } else {
         printf("\n");

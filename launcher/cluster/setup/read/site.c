@@ -58,10 +58,15 @@ static bool read_folder(struct site *s, struct member *to, const char *at, const
     bool exists = files.error == 0;
     int lowest = site_id(s, 0);
     for (size_t i = 0; i < files.n; i++) {
+        if (strncmp(files.names[i], "zoo", 3) != 0) continue;
+        const char *digits = files.names[i] + 3;
+        int64_t number = 0;
+        if (!decimal_get(digits, strspn(digits, "0123456789"), SERVER_ID_MOST, &number)) continue;
+
         char name[32];
-        int id = strncmp(files.names[i], "zoo", 3) == 0 ? atoi(files.names[i] + 3) : NO_SERVER;
+        int id = (int)number;
         snprintf(name, sizeof name, "zoo%d.cfg", id);
-        if (id < lowest || id > SERVER_ID_MOST || strcmp(files.names[i], name) != 0) continue;
+        if (id < lowest || strcmp(files.names[i], name) != 0) continue;
 
         char *cfg = path_at(dir, name);
         bool is_generated = false;

@@ -22,13 +22,15 @@ bool members_note_store(const char *dir, size_t n, char **why)
 /* Reads MEMBERS_NOTE. Returns the number of servers, and the folder of their configurations; 0 if there is no note. */
 static size_t read_note(const struct cluster *c, char dir[32])
 {
-    size_t n = 0;
+    char count[32];
     char *note = cluster_path(c, MEMBERS_NOTE);
     FILE *f = fopen(note, "r");
-    if (f && fscanf(f, "%31s %zu", dir, &n) != 2) n = 0;
+    bool is_read = f && fscanf(f, "%31s %31s", dir, count) == 2;
     if (f) fclose(f);
     free(note);
-    return n;
+
+    int64_t n = 0;
+    return is_read && decimal_get(count, strlen(count), INT32_MAX, &n) ? (size_t)n : 0;
 }
 
 size_t cluster_conf_count(const struct cluster *c)
