@@ -10,6 +10,7 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/members/client_processes.h"
 #include "launcher/protocol/services.h"
+#include "launcher/system/platform.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/terminal/talk.h"
@@ -50,6 +51,7 @@ struct readiness {
     struct service_check check;
 
     bool has_other_servers; /* they record no session, so a brief one can be missed */
+    bool is_blind;          /* the processes of sessions are unknown */
     char *unlisted;         /* the error if a server has not listed its clients at the last poll, or NULL */
     char *foreign;          /* names a process outside of the service that has opened a session meanwhile, or NULL */
 };
@@ -182,6 +184,7 @@ static void look_at_sessions(struct readiness *r, const struct client_census *c)
     if (digest != r->digest) r->changed_us = now_us;
     r->digest = digest;
     r->has_other_servers = c->counts.uncounted.n > 0;
+    r->is_blind = r->has_other_servers || c->status.voters > (int64_t)c->status.n || platform_clients_problem();
     free(r->unlisted);
     r->unlisted = r->has_other_servers ? sessions_problem(&c->sessions) : NULL;
     client_processes_free(&own);
@@ -295,15 +298,22 @@ static void report_end(struct readiness *r, json_t *end)
     service_check_clear(&r->check);
     if (has_finished && r->has_check) service_check_once(&r->check, &r->ensemble->cluster, r->wait->id, r->until_us);
 
-    if (has_finished && r->check.state != HEALTH_FAILED) {
-        if (!r->first_session_us && !r->has_other_servers && !r->condition.parsed && r->needs_session)
+    /* A program that has printed its usage looks like a finished job, unless it has had a session or has a check. */
+    bool lacks_session = !r->first_session_us && !r->condition.parsed && r->needs_session;
+    bool has_done_nothing = has_finished && lacks_session && !r->has_check && !r->is_blind;
+
+    if (has_finished && !has_done_nothing && r->check.state != HEALTH_FAILED) {
+        if (lacks_session && !r->has_other_servers)
             talk_warning(NULL, "%s, and has had no session. If that is intended, use --lazy", bytes_text(&b));
         add_note(end, &b);
     } else {
         /* The shell's codes for a missing program also cover a missing interpreter. */
         int64_t code = FIELD(exit, TRACE_SERVICE, exit);
-        bytes_printf(&b, " before it was ready.");
+        bytes_printf(&b, has_done_nothing ? " before it opened a session." : " before it was ready.");
         service_put_output(&b, r->service, exit);
+        if (has_done_nothing)
+            bytes_printf(&b, "\nCheck its arguments. If the service may finish without a session, %s --lazy",
+                         service_advice_verb(r->service));
         if (service_state_of(r->service) == SERVICE_CRASHED) service_put_crash_advice(&b, r->service, exit);
         if (r->check.state == HEALTH_FAILED) {
             bytes_printf(&b, "\nAfter that exit, ");

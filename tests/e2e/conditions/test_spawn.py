@@ -64,8 +64,14 @@ class Start(Case):
         self.spawn("a", sample("a"))
         self.assert_green()
 
-    def test_an_exit_with_0_and_without_a_session_warns(self):
-        self.assertIn("warning", self.fails(0, "spawn a -- true"))
+    def test_an_exit_with_0_before_any_session_fails(self):
+        message = self.fails(1, "spawn a -- echo usage")
+        self.assertIn("| usage", message)
+        self.assertIn("--lazy", message)
+        for options in ["--lazy"], ["--check", "true"], ["--ready", "znode /"]:
+            self.spawn("a" + options[0], ["true"], *options)
+        self.spawn("b", (program("pseudo-cluster"), "cli", "ls", "/"))
+        self.assert_green()
 
     def test_wrong_commands(self):
         pathlib.Path(self.folder, "plain").write_text("")
