@@ -21,20 +21,13 @@
 
 #define REPORT_VARIABLE "PSEUDO_CLUSTER_REPORT"
 
-/* An assertion of a scenario in a report. */
-struct scenario_check_object {
-    const char *name;
-    bool passed;
-    const char *is;
-    int64_t t;
-};
-
 void scenario_report(const char *name, bool passed, const char *is)
 {
     const char *path = getenv(REPORT_VARIABLE);
     int fd = path && *path ? open(path, O_WRONLY | O_APPEND | O_CLOEXEC) : -1;
     if (fd < 0) return;
-    json_t *line = OBJECT(scenario_check_object, (name, name), (passed, passed), (is, is), (t, clock_us()));
+    json_t *line =
+        OBJECT(scenario_check_object, (name, name), (passed, passed), (is, is), (t, clock_us()), (parent, getppid()));
     char *dumped = json_dumps(line, JSON_COMPACT), *text = xasprintf("%s\n", dumped);
     /* A single write(), because several assertions can run at the same time. */
     if (write(fd, text, strlen(text)) < 0)
@@ -78,21 +71,55 @@ pid_t scenario_start(const struct script *script, const char *folder, pid_t pid_
 
 /* --- results --- */
 
-json_t *scenario_read(const char *folder)
+/* Applies a line of the functions (script.h) to the last failed assertion. `assert` can also fail without a result, so
+ * the first mark ignores an assertion that already has one. */
+static void take_mark(json_t *failed, const char *line, bool *has_result)
+{
+    if (strcmp(line, SCRIPT_MARK_FAILED "\n") == 0) *has_result = !FIELD_HAS(failed, scenario_check_object, handled);
+    if (failed && *has_result)
+        FIELD_SET(failed, scenario_check_object, handled, strcmp(line, SCRIPT_MARK_HANDLED "\n") == 0);
+}
+
+/* Decides about the assertions that no function has run. Only the last one can have ended the script. If the shell
+ * itself has started it, then it is on the last line. */
+static void judge_unmarked(json_t *all, pid_t shell, const char *end)
+{
+    for (size_t i = 0; i < json_array_size(all); i++) {
+        json_t *one = json_array_get(all, i);
+        if (FIELD(one, scenario_check_object, passed) || FIELD_HAS(one, scenario_check_object, handled)) continue;
+
+        bool is_elsewhere = FIELD(one, scenario_check_object, parent) == shell && end && !strstr(end, "assert");
+        FIELD_SET(one, scenario_check_object, handled, i + 1 < json_array_size(all) || is_elsewhere);
+    }
+}
+
+json_t *scenario_read(const char *folder, pid_t shell, const char *end)
 {
     char *path = report_path(folder), *line = NULL;
     size_t room = 0;
-    json_t *all = json_array();
+    json_t *all = json_array(), *failed = NULL;
+    bool has_result = false;
     FILE *f = fopen(path, "r");
     while (f && getline(&line, &room, f) > 0) {
         json_t *test = json_loads(line, 0, NULL);
-        if (json_is_object(test))
-            json_array_append_new(all, test);
-        else
-            json_decref(test);
+        if (json_is_object(test)) {
+            json_array_append(all, test);
+            if (!FIELD(test, scenario_check_object, passed)) failed = test;
+        } else {
+            take_mark(failed, line, &has_result);
+        }
+        json_decref(test);
     }
+    judge_unmarked(all, shell, end);
+
     if (f) fclose(f);
     free(line);
     free(path);
     return all;
+}
+
+bool scenario_is_unhandled(const json_t *assertion)
+{
+    return assertion && !FIELD(assertion, scenario_check_object, passed) &&
+           !FIELD(assertion, scenario_check_object, handled);
 }

@@ -34,8 +34,21 @@ void scenario_report(const char *name, bool passed, const char *is);
 pid_t scenario_start(const struct script *script, const char *folder, pid_t pid_of_command,
                      const struct capture *outputs, char **why);
 
-/* Returns the results as an array of {"name", "passed", "is", "t"}; a new reference. */
-json_t *scenario_read(const char *folder);
+/* An assertion of a scenario in a report. */
+struct scenario_check_object {
+    const char *name;
+    bool passed;
+    const char *is;
+    int64_t t;
+    int64_t parent; /* the pid of the process that has started `assert` */
+    bool handled;   /* it has failed, and the script has tested that result, as in `if assert ...` */
+};
+
+/* Returns the results as a new array of struct scenario_check_object. shell: the pid that the script had. end: the
+ * result of script_end_read(), or NULL. */
+json_t *scenario_read(const char *folder, pid_t shell, const char *end);
+/* Returns true if an element of that array has failed, and the script has not tested that. It accepts NULL. */
+bool scenario_is_unhandled(const json_t *assertion);
 
 /* Append the tests as TAP, or as a JUnit file. Their strings may contain any bytes. name and took_us describe the test
  * suite. Tests can overlap, so took_us is not the sum of their durations. engine: a property of the suite, or NULL. */

@@ -16,6 +16,8 @@
 #include "launcher/system/platform.h"
 #include "launcher/system/program.h"
 #include "launcher/terminal/talk.h"
+#include "launcher/testing/scenario/and_lists.h"
+#include "launcher/testing/scenario/script_end.h"
 #include "os/files/file.h"
 #include "os/files/real_path.h"
 #include "os/files/text.h"
@@ -170,6 +172,9 @@ bool script_read(struct script *s, const char *file, char **why)
                    : xasprintf("the scenario %s contains no command; add one, such as `kill leader`", file);
         return false;
     }
+    s->checked = and_lists_add_checks(text);
+    s->needs_copy |= s->checked != NULL;
+
     bool names_shell = strncmp(text, "#!", 2) == 0;
     char *line = names_shell ? xasprintf("%.*s", (int)strcspn(text + 2, "\n"), text + 2) : xstrdup("");
     char *wrong = choose_shell(s, line);
@@ -220,13 +225,26 @@ static void put_conditions(struct bytes *b)
  * the result, so only then "+NAME" follows. A signal is no failure, because `head` and `kill $!` cause one. */
 static void put_failure_function(struct bytes *b)
 {
-    bytes_printf(b, "pseudo_cluster_failed() {\n"
+    bytes_printf(b, "pseudo_cluster_mark() {\n"
+                    "    [ \"$2 $3\" != '1 assert' ] || echo \"$1\" >>\"$pseudo_cluster_report\"\n"
+                    "}\n"
+                    "pseudo_cluster_failed() {\n"
                     "    [ \"$1\" -le 128 ] || return \"$1\"\n"
+                    "    pseudo_cluster_last=$2\n"
                     "    echo \"-$2\" >>\"$pseudo_cluster_failures\"\n"
+                    "    pseudo_cluster_mark \"${3-" SCRIPT_MARK_FAILED "}\" \"$1\" \"$2\"\n"
                     "    (exit \"$1\")\n"
                     "    echo \"+$2\" >>\"$pseudo_cluster_failures\"\n"
+                    "    pseudo_cluster_mark " SCRIPT_MARK_HANDLED " \"$1\" \"$2\"\n"
                     "    return \"$1\"\n"
                     "}\n");
+
+    /* Such a list begins with one of our functions, so the variable is not older than the list. */
+    bytes_printf(b, AND_LIST_CHECK
+                 "() {\n"
+                 "    [ \"$1\" = 0 ] || pseudo_cluster_failed \"$1\" \"${pseudo_cluster_last:-" SCRIPT_LIST
+                 "}\" '" SCRIPT_MARK_IN_LIST "'\n"
+                 "}\n");
 }
 
 /* Returns true for the commands whose failure invalidates a test. */
@@ -244,7 +262,7 @@ static void put_function(struct bytes *b, const char *command)
     char *name = xstrdup(command);
     for (char *p = name; *p; p++)
         if (*p == '-') *p = '_';
-    bytes_printf(b, "%s() { ", name);
+    bytes_printf(b, "%s() { pseudo_cluster_last=; ", name);
     if (h < end) bytes_printf(b, "if %s; then command %s \"$@\"; return $?; fi; ", h->condition, command);
     /* `return` prevents the shell from replacing its process, which script_join() relies on. */
     bytes_printf(b, FUNCTION_VARIABLE "=1 \"$PSEUDO_CLUSTER\" %s \"$@\"", command);
@@ -271,26 +289,29 @@ static void put_functions(struct bytes *b, const struct script *s)
                     "if [ -n \"${ZSH_VERSION-}\" ]; then setopt posix_builtins; fi\n"
                     "running() { [ -n \"$PSEUDO_CLUSTER_COMMAND\" ] && command kill -0 \"$PSEUDO_CLUSTER_COMMAND\" "
                     "2>/dev/null; }\n");
+    if (s->checked) bytes_printf(b, "if [ -n \"${ZSH_VERSION-}\" ]; then setopt posix_argzero; fi\n");
     put_skip_function(b, s);
     put_conditions(b);
     put_failure_function(b);
     for (size_t i = 0; commands[i]; i++) put_function(b, commands[i]->name);
+    script_end_put_traps(b, s);
 }
 
 /* --- running --- */
 
 static char *failures_path(const char *folder)
 {
-    return xasprintf("%s/run/failures", folder);
+    return xasprintf("%s/run/" SCRIPT_FAILURES, folder);
 }
 
 char **script_prepare(const struct script *s, const char *folder, char **why)
 {
     /* The script gets its own path as $0, and no arguments. */
-    static const char start[] = ". \"$1\"; pseudo_cluster_script=$2 pseudo_cluster_failures=$3; set --; "
+    static const char start[] = ". \"$1\"; pseudo_cluster_script=$2 pseudo_cluster_failures=$3 "
+                                "pseudo_cluster_report=$PSEUDO_CLUSTER_REPORT " AND_LIST_SOURCE "=$0; set --; "
                                 ". \"$pseudo_cluster_script\"";
     char *functions = xasprintf("%s/run/verbs.sh", folder);
-    char *path = s->needs_copy ? xasprintf("%s/run/scenario.sh", folder) : xstrdup(s->path);
+    char *path = s->needs_copy ? xasprintf("%s/run/" SCRIPT_COPY, folder) : xstrdup(s->path);
     char *rest[] = {xstrdup("-e"), xstrdup("-c"), xstrdup(start),        xstrdup(s->path),
                     functions,     path,          failures_path(folder), NULL};
     char **argv = xcalloc(SCRIPT_SHELL_WORDS_MOST + sizeof rest / sizeof *rest, sizeof *argv);
@@ -299,7 +320,11 @@ char **script_prepare(const struct script *s, const char *folder, char **why)
     memcpy(argv + n, rest, sizeof rest);
     struct bytes text = {0};
     put_functions(&text, s);
-    bool ok = file_write(functions, &text, why) && (!s->needs_copy || file_write(path, &s->text, why));
+    bool ok = file_write(functions, &text, why);
+
+    bytes_clear(&text);
+    bytes_printf(&text, "%s", s->checked ? s->checked : (const char *)s->text.data);
+    if (ok && s->needs_copy) ok = file_write(path, &text, why);
     bytes_free(&text);
     if (ok) return argv;
     script_argv_free(argv);
@@ -312,28 +337,35 @@ void script_argv_free(char **argv)
     free(argv);
 }
 
+/* Reports the failures of one command that the script has not tested. Returns false if there are any. */
+static bool check_failures_of(const char *name, struct slice records)
+{
+    long untested = 0;
+    for (struct slice line; text_line(&records, &line);) {
+        bool has_name = line.len > 0 && slice_equal(slice_of(line.p + 1, (size_t)line.len - 1), slice_str(name));
+        if (has_name) untested += (*line.p == '-') - (*line.p == '+');
+    }
+    if (untested <= 0) return true;
+
+    talk_fail(EXIT_FAILED,
+              xasprintf("%s`%s` failed %ld time%s in a background job or a pipeline of the scenario",
+                        strcmp(name, SCRIPT_LIST) == 0 ? "a command before " : "", name, untested, plural(untested)));
+    return false;
+}
+
 int script_check_failures(const char *folder)
 {
     char *path = failures_path(folder);
     struct bytes text;
-    bool has_failures = text_read(&text, path, "file", NULL) == 0;
-    int exit = EXIT_DONE;
-
-    for (size_t i = 0; has_failures && commands[i]; i++) {
-        long untested = 0;
-        for (struct slice rest = bytes_slice(&text), line; text_line(&rest, &line);) {
-            if (line.len > 0 && slice_equal(slice_of(line.p + 1, (size_t)line.len - 1), slice_str(commands[i]->name)))
-                untested += *line.p == '-' ? 1 : -1;
-        }
-        if (untested > 0)
-            exit = talk_fail(EXIT_FAILED,
-                             xasprintf("`%s` failed %ld time%s in a background job or a pipeline of the scenario",
-                                       commands[i]->name, untested, plural(untested)));
+    bool has_passed = true;
+    if (text_read(&text, path, "file", NULL) == 0) {
+        for (size_t i = 0; commands[i]; i++) has_passed &= check_failures_of(commands[i]->name, bytes_slice(&text));
+        has_passed &= check_failures_of(SCRIPT_LIST, bytes_slice(&text));
     }
 
     text_free(&text);
     free(path);
-    return exit;
+    return has_passed ? EXIT_DONE : EXIT_FAILED;
 }
 
 char *script_skip_reason(const char *folder)

@@ -8,10 +8,22 @@
 
 enum { SCRIPT_SHELL_WORDS_MOST = 8 };
 
+/* Files in the folder `run` of the ensemble. */
+#define SCRIPT_COPY     "scenario.sh"
+#define SCRIPT_FAILURES "failures"
+/* The name of a failed command in that file if it is part of a list with &&, and is none of our functions. */
+#define SCRIPT_LIST "&&"
+
+/* The lines that the functions append to the report (scenario.h) after a failed assertion. */
+#define SCRIPT_MARK_FAILED  "-assert" /* a function has run it */
+#define SCRIPT_MARK_HANDLED "+assert" /* the script has continued */
+#define SCRIPT_MARK_IN_LIST "!assert" /* it has made a list with && fail (and_lists.h) */
+
 struct script {
     char *path;                               /* absolute; for a pipe, as it was given */
-    struct bytes text;                        /* with Unix line ends */
-    bool needs_copy;                          /* it is a pipe, or has another encoding or other line ends */
+    struct bytes text;                        /* with Unix line ends, and a zero byte after its end */
+    char *checked;                            /* the result of and_lists_add_checks(), or NULL */
+    bool needs_copy;                          /* it is a pipe, or the shell must read another text */
     char *shell[SCRIPT_SHELL_WORDS_MOST + 1]; /* the path of the shell and its options, terminated by NULL */
     bool has_other_engine;                    /* set by the caller: the function needs_zkserver skips the script */
 };

@@ -11,6 +11,7 @@
 #include "launcher/protocol/fields.h"
 #include "launcher/system/secrets.h"
 #include "launcher/testing/output/capture.h"
+#include "launcher/testing/scenario/scenario.h"
 #include "launcher/znodes/znode_text.h"
 
 enum { LINES = 200 };
@@ -52,8 +53,7 @@ static json_t *failed_json(const json_t *assertions)
 {
     size_t i;
     json_t *one, *all = json_array();
-    json_array_foreach(assertions, i, one) if (!json_is_true(json_object_get(one, "passed")))
-        json_array_append(all, one);
+    json_array_foreach(assertions, i, one) if (scenario_is_unhandled(one)) json_array_append(all, one);
     return all;
 }
 

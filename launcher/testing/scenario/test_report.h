@@ -13,6 +13,7 @@ struct test_result {
     int64_t began_us, took_us;
     const char *script; /* of --faults, or NULL */
     int script_exit;
+    const char *script_end; /* the command that has ended a failed script, unless an assertion has */
     const char *skipped;                        /* why the script has skipped itself, or NULL */
     const char *engine;                         /* the value of --engine; NULL if all servers run zkserver */
     const json_t *assertions;                   /* as scenario_read() returns them, or NULL */
@@ -29,7 +30,7 @@ void test_report_write(const char *folder, const struct test_result *r, json_t *
                        const char *services);
 /* Returns {"command", "exit", "took_us", "script", "script_exit", "failed", "output", "script_output", "why",
  * "verdict", "engine", "services"}; NULL if the cluster is not that of a `run --report`. failed: the assertions that
- * did not hold, each with `name` and `is`. A new reference. */
+ * have failed the script, each with `name` and `is`. A new reference. */
 json_t *test_report_read(const char *folder);
 
 #endif

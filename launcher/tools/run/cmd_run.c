@@ -24,6 +24,7 @@
 #include "launcher/terminal/talk.h"
 #include "launcher/testing/output/capture.h"
 #include "launcher/testing/scenario/scenario.h"
+#include "launcher/testing/scenario/script_end.h"
 #include "launcher/testing/scenario/test_report.h"
 #include "launcher/testing/workload/traffic_options.h"
 #include "launcher/tools/run/run_report.h"
@@ -97,6 +98,9 @@ static struct run_process {
     struct capture *capture; /* with --report, while it runs; otherwise NULL */
     struct bytes output;     /* with --report, its last output */
 } command, scenario, traffic;
+
+static pid_t shell;      /* the pid that the scenario had */
+static char *script_end; /* of script_end_read(), if the shell has failed */
 
 static struct sandbox sandbox;
 static json_t *discarded; /* of sandbox_discarded() */
@@ -186,7 +190,7 @@ static void start_scenario(const struct run_request *w, const char *folder)
     pid_t pid = scenario_start(&w->script, folder, (pid_t)command.pid, scenario.capture, &why);
     if (scenario.capture) capture_begin(scenario.capture, pid);
     if (pid < 0) scenario.exit = talk_fail(EXIT_FAILED, why);
-    scenario.pid = pid > 0 ? pid : 0;
+    scenario.pid = shell = pid > 0 ? pid : 0;
 }
 
 static void await_jobs(void)
@@ -259,6 +263,7 @@ static void run_both(struct run_request *w, const char *folder, struct cluster_h
     }
 
     await_jobs();
+    if (w->scenario && scenario.exit) script_end = script_end_read(&w->script, folder);
     if (w->scenario && !scenario.exit) scenario.exit = script_check_failures(folder);
     if (ensemble) end_services(ensemble); /* they can run in the sandbox */
 
@@ -278,7 +283,9 @@ static const char *other_engine(const struct run_request *w, const struct cluste
 /* Returns the exit code of `run`. */
 static int report(const struct run_request *w, struct cluster_handle *ensemble)
 {
-    json_t *assertions = w->scenario ? scenario_read(ensemble->cluster.dir) : NULL;
+    json_t *assertions = w->scenario ? scenario_read(ensemble->cluster.dir, shell, script_end) : NULL;
+    bool ends_with_assertion = scenario_is_unhandled(json_array_get(assertions, json_array_size(assertions) - 1)) &&
+                               script_end && strstr(script_end, "assert");
     char *skipped = w->scenario && !scenario.exit ? script_skip_reason(ensemble->cluster.dir) : NULL;
     const struct run_process *job = w->command ? &command : &scenario;
     const struct test_result test = {.command = w->command,
@@ -287,6 +294,7 @@ static int report(const struct run_request *w, struct cluster_handle *ensemble)
                                      .took_us = job->took_us,
                                      .script = w->scenario,
                                      .script_exit = scenario.exit,
+                                     .script_end = ends_with_assertion ? NULL : script_end,
                                      .skipped = skipped,
                                      .engine = other_engine(w, ensemble),
                                      .assertions = assertions,
@@ -319,6 +327,7 @@ static int report(const struct run_request *w, struct cluster_handle *ensemble)
     int exit = run_report(&outcome, ensemble, &w->report);
     run_outcome_free(&outcome);
     json_decref(assertions);
+    free(script_end);
     free(skipped);
     return exit;
 }

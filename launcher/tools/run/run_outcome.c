@@ -45,8 +45,12 @@ static void add_assertions(struct run_outcome *o, int64_t before_us)
                 o, CHECK_ASSERTION, CHECK_SKIPPED, name,
                 xasprintf("the assertion failed (the actual value is %s), but the fault script continued and succeeded",
                           is));
-        else
+        else if (scenario_is_unhandled(one))
             run_outcome_add(o, CHECK_ASSERTION, CHECK_FAILED, name, xasprintf("it is %s", is));
+        else
+            run_outcome_add(
+                o, CHECK_ASSERTION, CHECK_SKIPPED, name,
+                xasprintf("the assertion failed (the actual value is %s), but the fault script continued", is));
 
         int64_t at_us = field_number(one, "t", 0);
         o->checks[o->n - 1].took_us = at_us - before_us;
@@ -54,9 +58,17 @@ static void add_assertions(struct run_outcome *o, int64_t before_us)
     }
 }
 
+char *run_script_failure(const struct test_result *test)
+{
+    if (!test->script_end) return xasprintf("exit code %d", test->script_exit);
+    return xasprintf("exit code %d (%s)", test->script_exit, test->script_end);
+}
+
 static void add_process(struct run_outcome *o, enum check_kind kind, const char *name, int exit, int64_t took_us)
 {
-    run_outcome_add(o, kind, exit ? CHECK_FAILED : CHECK_PASSED, name, exit ? xasprintf("exit code %d", exit) : NULL);
+    char *reason = NULL;
+    if (exit) reason = kind == CHECK_SCRIPT ? run_script_failure(o->test) : xasprintf("exit code %d", exit);
+    run_outcome_add(o, kind, exit ? CHECK_FAILED : CHECK_PASSED, name, reason);
     o->checks[o->n - 1].took_us = took_us;
 }
 

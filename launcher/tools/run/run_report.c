@@ -238,9 +238,9 @@ static void print_messages(const struct reporting *r, const char *verdict)
     run_outcome_put_problems(&text, r->outcome, "pseudo-cluster: ", talk_mark_warning);
     run_outcome_put_services(&text, r->outcome, "pseudo-cluster: service states at the end of the test:\n");
     if (!r->options->quiet) {
-        if (test->script_exit)
-            terminal_line(stderr, "pseudo-cluster: the scenario %s failed with exit code %d", test->script,
-                          test->script_exit);
+        char *failure = test->script_exit ? run_script_failure(test) : NULL;
+        if (failure) terminal_line(stderr, "pseudo-cluster: the scenario %s failed with %s", test->script, failure);
+        free(failure);
         wrap_lines(&text, verdict);
     }
     if (text.len > 0) terminal_text(stderr, text.data, text.len);

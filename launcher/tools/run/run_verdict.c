@@ -148,7 +148,9 @@ static void put_headline(struct bytes *b, const struct run_outcome *o)
     const struct test_result *t = o->test;
     const struct run_check *problem = run_outcome_problem(o);
     if (t->script_exit != 0 && t->exit == 0) {
-        bytes_printf(b, "The fault script `%s` failed: exit code %d", t->script, t->script_exit);
+        char *failure = run_script_failure(t);
+        bytes_printf(b, "The fault script `%s` failed: %s", t->script, failure);
+        free(failure);
         return;
     }
     if (t->skipped && run_outcome_exit(o) == EXIT_DONE) {
@@ -170,7 +172,10 @@ static void put_last_line(struct bytes *b, const struct bytes *output)
     struct bytes line = {0};
     capture_plain(&line, output, 1);
     const char *text = bytes_text(&line), *found = strstr(text, verbs);
-    bytes_printf(b, "%s%s", found ? "line " : "", found ? found + strlen(verbs) : text);
+
+    /* That message belongs to an assertion that the script has handled, or that the report names already. */
+    if (!strstr(text, "pseudo-cluster: does not hold: "))
+        bytes_printf(b, "%s%s", found ? "line " : "", found ? found + strlen(verbs) : text);
     bytes_free(&line);
 }
 
@@ -182,12 +187,15 @@ static bool put_script_errors(struct bytes *b, const struct test_result *t)
     const json_t *one;
     json_array_foreach(t->assertions, i, one)
     {
-        if (json_is_true(json_object_get(one, "passed"))) continue;
+        if (!scenario_is_unhandled(one)) continue;
         const char *name = field_string(one, "name"), *is = field_string(one, "is");
         bytes_printf(b, "assert %s: %s%s\n", name, *is ? "it is " : "failed", is);
         failed++;
         outages += strncmp(name, "outage", 6) == 0;
     }
+
+    /* If the command has passed, the headline names the end of the script. */
+    if (t->script_end && t->exit) bytes_printf(b, "the script ended at %s\n", t->script_end);
     if (failed == 0 || is_script_broken(t)) put_last_line(b, t->script_output);
     return failed == 0 || outages < failed;
 }

@@ -1,0 +1,100 @@
+/* The traps append the record "@LINE FILE" to the file of the failures. */
+#include "launcher/testing/scenario/script_end.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/xalloc.h"
+#include "launcher/system/secrets.h"
+#include "os/files/text.h"
+
+/* The place is that of the innermost caller outside of our functions. The argument is the depth of subshells
+ * at which the caller is the script itself. */
+static const char bash_function[] =
+    "pseudo_cluster_note_end() {\n"
+    "    local i=1\n"
+    "    while [[ ${BASH_SOURCE[i]-} = \"${BASH_SOURCE[0]}\" ]]; do i=$((i + 1)); done\n"
+    "    [[ $BASH_SUBSHELL = $1 && ${BASH_SOURCE[i]-} ]] || return 0\n"
+    "    printf '@%s %s\\n' \"${BASH_LINENO[i - 1]}\" \"${BASH_SOURCE[i]}\" >>\"$pseudo_cluster_failures\" || :\n"
+    "}\n";
+static const char bash_error_trap[] = "trap '{ case $- in *e*) pseudo_cluster_note_end 0 ;; esac; } 2>/dev/null' ERR\n";
+
+/* The substitution is empty, and keeps the status. A trap for EXIT would run after bash has lost the place, and one for
+ * DEBUG would change the status of `exit` in a trap of the script. */
+static const char bash_exit_alias[] =
+    "alias exit='exit $(set -- $?; pseudo_cluster_note_end 1 2>/dev/null || :; \\exit \"$1\")'\n";
+
+static const char zsh_traps[] =
+    "pseudo_cluster_note_end() {\n"
+    "    [[ $ZSH_SUBSHELL = 0 ]] || return 0\n"
+    "    local place\n"
+    "    for place in \"${funcfiletrace[@]}\"; do\n"
+    "        [[ ${place%:*} = */run/verbs.sh ]] && continue\n"
+    "        printf '@%s %s\\n' \"${place##*:}\" \"${place%:*}\" >>\"$pseudo_cluster_failures\"\n"
+    "        break\n"
+    "    done\n"
+    "    return 0\n"
+    "}\n"
+    "TRAPZERR() { if [[ -o err_exit ]]; then pseudo_cluster_note_end 2>/dev/null; fi; }\n";
+
+void script_end_put_traps(struct bytes *b, const struct script *s)
+{
+    const char *name = strrchr(s->shell[0], '/') ? strrchr(s->shell[0], '/') + 1 : s->shell[0];
+    const char *text = (const char *)s->text.data;
+
+    /* Without -e, our trap could run inside a trap of the script, and would change the status of its `exit`. */
+    bool allows_trap = !strstr(text, "trap ") || !strstr(text, "set +");
+    if (strcmp(name, "zsh") == 0 && allows_trap) bytes_printf(b, "%s", zsh_traps);
+    if (strcmp(name, "bash") != 0) return;
+
+    /* With -E, a script's own trap would also run in functions and subshells. */
+    bytes_printf(b, "%s%s", bash_function, allows_trap ? bash_error_trap : "");
+    if (!strstr(text, " ERR")) bytes_printf(b, "set -E\n");
+
+    /* An alias would also replace the name of a function, and in older releases a pattern of `case`. */
+    bool has_other_exit = strstr(text, "\nexit(") || strstr(text, "\nexit (") || strstr(text, "exit)");
+    if (!has_other_exit) bytes_printf(b, "%s", bash_exit_alias);
+}
+
+/* Returns the text for the record "LINE FILE", which the caller frees. */
+static char *place_text(const struct script *s, const char *record)
+{
+    char *file = NULL;
+    long number = strtol(record, &file, 10);
+    file += *file == ' ';
+
+    const char *base = strrchr(file, '/');
+    bool is_copy = s->needs_copy && base && strcmp(base, "/" SCRIPT_COPY) == 0;
+    if (!is_copy && strcmp(file, s->path) != 0) return xasprintf("line %ld of %s", number, file);
+
+    struct slice rest = bytes_slice(&s->text), line = SLICE_OF("");
+    for (long i = 0; i < number && text_line(&rest, &line); i++) continue;
+    char *text = xasprintf("%.*s", SLICE_ARG(line));
+    char *place = xasprintf("line %ld: %s", number, text + strspn(text, " \t"));
+    free(text);
+    return place;
+}
+
+char *script_end_read(const struct script *s, const char *folder)
+{
+    char *path = xasprintf("%s/run/" SCRIPT_FAILURES, folder), *end = NULL, *function = NULL;
+    struct bytes records;
+    bool has_records = text_read(&records, path, "file", NULL) == 0;
+
+    /* A trap of the script can fail or call `exit` after the command that has ended the script. */
+    for (struct slice rest = bytes_slice(&records), line; has_records && !end && text_line(&rest, &line);) {
+        char *record = xasprintf("%.*s", SLICE_ARG(line));
+        if (*record == '@') end = place_text(s, record + 1);
+
+        free(function);
+        function = *record == '-' && strcmp(record + 1, SCRIPT_LIST) != 0 ? xstrdup(record + 1) : NULL;
+        free(record);
+    }
+
+    char *masked = end || function ? secrets_masked(end ? end : function) : NULL;
+    free(end);
+    free(function);
+    text_free(&records);
+    free(path);
+    return masked;
+}

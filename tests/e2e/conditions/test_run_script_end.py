@@ -1,0 +1,80 @@
+"""Tests that a list with && fails a scenario, and that `run` names the command that has ended it."""
+import pathlib
+import shutil
+
+import harness
+import launcher_case
+
+BASH, DASH, ZSH = "", "#!/bin/dash\n", "#!/bin/zsh\n"
+
+
+class Case(launcher_case.Case):
+    def run_script(self, text: str, first: str = BASH) -> tuple[int, list[str], str]:
+        """Returns the exit code, the lines of TAP after the plan, and the messages. The text begins at line 2."""
+        if first and not shutil.which(first[2:-1]):
+            self.skipTest(first[7:-1] + " is not installed")
+        path = pathlib.Path(self.folder, "scenario.sh")
+        path.write_text((first or "\n") + text)
+        status, out, err = self.pc(None, "run", "-n", "1", "--tap", "--faults", str(path))
+        return status, [line.strip() for line in out.splitlines()[2:]], err
+
+
+class AndLists(Case):
+    @harness.slow
+    def test_a_failure_ends_the_script(self) -> None:
+        for first in BASH, DASH, ZSH:
+            with self.subTest(first):
+                status, tap, _ = self.run_script("assert serving 9 && assert serving 1\nassert running 1\n", first)
+                self.assertEqual((status, tap[0]), (1, "not ok 1 - serving = 9"))
+                self.assertNotIn("running", "".join(tap))
+
+                for text in ("wait znode /none --timeout 10ms && kill 1\n", "assert serving 1 && false && true\n",
+                             "assert serving 1 && false && true &\nwait\n", "f() { false; true; }\nassert serving 1 && f\n"):
+                    self.assertNotEqual(self.run_script(text + "true\n", first)[0], 0, text)
+
+    def test_a_tested_list_does_not_fail(self) -> None:
+        text = ("assert serving 1 && assert running 1\n"
+                "if\nassert serving 9 && true\nthen false; fi\n"
+                "for i in 1 2; do\nassert serving 9 && break\ndone\n"
+                "f() {\nassert serving 9 && false\ntrue\n}\nf\n"
+                'test "$(dirname "$0")" = "$(dirname "${BASH_SOURCE[0]}")"\n')
+        status, _, err = self.run_script(text)
+        self.assertEqual(status, 0, err)
+
+
+class End(Case):
+    HANDLED = "if assert serving 9; then :; fi\n"
+
+    def assert_ends(self, text: str, end: str, first: str = BASH) -> None:
+        status, tap, err = self.run_script(text, first)
+        self.assertEqual((status, " # SKIP " in tap[0]), (1, True))
+        self.assertIn(f'message: "exit code {end}"', tap)
+        self.assertIn(f"failed: exit code {end}", " ".join(err.split()))
+
+    def test_a_handled_assertion_is_not_the_cause(self) -> None:
+        self.assert_ends(self.HANDLED + "false\n", "1 (line 3: false)")
+        self.assert_ends(self.HANDLED + "(exit 3) || exit\n", "3 (line 3: (exit 3) || exit)")
+        self.assert_ends("if pseudo-cluster assert serving 9; then :; fi\nfalse\n", "1 (line 3: false)")
+
+    @harness.slow
+    def test_each_shell_names_what_it_can(self) -> None:
+        wait = "wait znode /none --timeout 10ms"
+        for first in BASH, ZSH:
+            with self.subTest(first):
+                self.assert_ends(f"{self.HANDLED}f() {{\n  {wait}\n}}\nf\n", f"5 (line 4: {wait})", first)
+                self.assert_ends(f"{self.HANDLED}{wait} && true\ntrue\n", f"5 (line 3: {wait} && true)", first)
+        self.assert_ends(f"{self.HANDLED}{wait}\n", "5 (wait)", DASH)
+        self.assert_ends(f"{self.HANDLED}false\n", "1", DASH)
+
+    @harness.slow
+    def test_a_trap_of_the_script_keeps_the_status(self) -> None:
+        for first in BASH, DASH:
+            for text, expected in (("trap 'true; exit' EXIT\nexit 4\n", 1), ("trap 'true; exit' EXIT\nfalse\n", 1),
+                                   ("trap 'set +e; false; exit' EXIT\ntrue\n", 0), ("true && exit\nfalse\n", 0),
+                                   ("false || exit $?\ntrue\n", 1)):
+                self.assertEqual(self.run_script(text, first)[0], expected, first + text)
+
+    def test_only_the_last_assertion_fails(self) -> None:
+        for last in "assert serving 8", "pseudo-cluster assert serving 8", "sh -ec 'pseudo-cluster \"$0\"ert serving 8' ass":
+            status, tap, _ = self.run_script(f"{self.HANDLED}{last}\n")
+            self.assertEqual((status, " # SKIP " in tap[0], tap[1]), (1, True, "not ok 2 - serving = 8"), last)
