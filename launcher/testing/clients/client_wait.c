@@ -140,10 +140,11 @@ static bool has_all_events(struct away_clients *away, struct client_word word, c
     selected_clients_free(&selected);
 
     if (may_hide)
-        *why = xasprintf("the event log keeps only the last %d events about sessions, so it is unknown whether a client "
-                         "is away. Start the client with `spawn` and select it with service:NAME, or wait for one of "
-                         "its znodes",
-                         EVENTS_TRAFFIC_KEPT);
+        *why =
+            xasprintf("the event log keeps only the last %d events about sessions, so it is unknown whether a client "
+                      "is away. Start the client with `spawn` and select it with service:NAME, or wait for one of "
+                      "its znodes",
+                      EVENTS_TRAFFIC_KEPT);
     return !may_hide;
 }
 

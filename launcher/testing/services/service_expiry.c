@@ -56,7 +56,8 @@ static struct found_sessions find_sessions(struct cluster_handle *ensemble, cons
 
     struct found_sessions found = {json_array(), .has_apache = counts.uncounted.n > 0};
     struct process_index recorded = process_index_build(&listed, &counts);
-    struct process_index connected = process_index_build(&listed, &(struct request_counts){.ancestors = counts.ancestors});
+    struct process_index connected =
+        process_index_build(&listed, &(struct request_counts){.ancestors = counts.ancestors});
     for (size_t i = 0; i < json_array_size(services); i++)
         add_sessions(found.ids, json_array_get(services, i), &listed, &recorded, &connected);
     servers_each(server, &status)

@@ -254,10 +254,10 @@ static bool listing_done(struct op *o)
     services_each(service, o->supervisor)
     {
         if (!is_requested(o, service)) continue;
-        json_t *row = FIELDS_SET(service_json(service), status_service, (events, json_copy(service->events)),
-                                 (spawned_us, service->spawned_us), (due_us, service->due_us),
-                                 (replaced, service->is_replaced), (can_check, service_can_check(service)),
-                                 (was_forced, service->was_forced));
+        json_t *row =
+            FIELDS_SET(service_json(service), status_service, (events, json_copy(service->events)),
+                       (spawned_us, service->spawned_us), (due_us, service->due_us), (replaced, service->is_replaced),
+                       (can_check, service_can_check(service)), (was_forced, service->was_forced));
         FIELDS_SET(row, status_service, (had_unknown, service->sessions.has_unknown),
                    (final_reset_us, service->is_shared ? 0 : service->final_reset_us));
         json_array_append_new(all, row);
