@@ -103,12 +103,12 @@ static void bind_keys(EditLine *line)
 {
     static const struct {
         const char *key, *function;
-    } keys[] = {{"^I", "zkcli-complete"},        {"^R", "em-inc-search-prev"},     {"\\e[3~", "ed-delete-next-char"},
-                {"\\e[1~", "ed-move-to-beg"},    {"\\e[7~", "ed-move-to-beg"},     {"\\e[H", "ed-move-to-beg"},
-                {"\\e[4~", "ed-move-to-end"},    {"\\e[8~", "ed-move-to-end"},     {"\\e[F", "ed-move-to-end"},
-                {"\\e[1;5C", "em-next-word"},    {"\\e[5C", "em-next-word"},       {"\\e\\e[C", "em-next-word"},
-                {"\\e[1;5D", "ed-prev-word"},    {"\\e[5D", "ed-prev-word"},       {"\\e\\e[D", "ed-prev-word"},
-                {"^W", "ed-delete-prev-word"},   {"\\e[2~", "em-toggle-overwrite"}};
+    } keys[] = {{"^I", "zkcli-complete"},      {"^R", "em-inc-search-prev"},     {"\\e[3~", "ed-delete-next-char"},
+                {"\\e[1~", "ed-move-to-beg"},  {"\\e[7~", "ed-move-to-beg"},     {"\\e[H", "ed-move-to-beg"},
+                {"\\e[4~", "ed-move-to-end"},  {"\\e[8~", "ed-move-to-end"},     {"\\e[F", "ed-move-to-end"},
+                {"\\e[1;5C", "em-next-word"},  {"\\e[5C", "em-next-word"},       {"\\e\\e[C", "em-next-word"},
+                {"\\e[1;5D", "ed-prev-word"},  {"\\e[5D", "ed-prev-word"},       {"\\e\\e[D", "ed-prev-word"},
+                {"^W", "ed-delete-prev-word"}, {"\\e[2~", "em-toggle-overwrite"}};
     el_set(line, EL_ADDFN, "zkcli-complete", "complete a command or a path", complete);
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) el_set(line, EL_BIND, keys[i].key, keys[i].function, NULL);
 }

@@ -158,14 +158,15 @@ void conf_warn_of_repeats(struct conf *c, const char *path, const struct propert
 {
     for (const struct property *p = props->replaced; p < props->replaced + props->n_replaced; p++) {
         if (strncmp(p->key, "server.", strlen("server.")) != 0) continue;
-        warn_of_list(c, xasprintf("%s:%d: %s: line %d has the same key, and ZooKeeper uses only the last one; give each "
-                                  "server its own id",
-                                  path, properties_find(props, p->key)->line, p->key, p->line));
+        warn_of_list(c,
+                     xasprintf("%s:%d: %s: line %d has the same key, and ZooKeeper uses only the last one; give each "
+                               "server its own id",
+                               path, properties_find(props, p->key)->line, p->key, p->line));
     }
 }
 
-/* Returns true if an invisible character in the value needs a warning. check_folder() reports the folders, and a password
- * can contain any character. */
+/* Returns true if an invisible character in the value needs a warning. check_folder() reports the folders, and a
+ * password can contain any character. */
 static bool is_plain_setting(const struct property *p)
 {
     const struct conf_option *o = conf_option_find(p->key);

@@ -21,10 +21,10 @@ static struct invisible invisible_at(const char *text)
     static const struct {
         uint32_t first, last;
         const char *name;
-    } ranges[] = {{0x00a0, 0x00a0, "no-break space"},    {0x00ad, 0x00ad, "soft hyphen"},
-                  {0x2000, 0x200a, "typographic space"}, {0x200b, 0x200f, "zero-width character"},
-                  {0x2028, 0x2029, "line separator"},    {0x202a, 0x202e, "direction mark"},
-                  {0x202f, 0x202f, "no-break space"},    {0x205f, 0x205f, "typographic space"},
+    } ranges[] = {{0x00a0, 0x00a0, "no-break space"},       {0x00ad, 0x00ad, "soft hyphen"},
+                  {0x2000, 0x200a, "typographic space"},    {0x200b, 0x200f, "zero-width character"},
+                  {0x2028, 0x2029, "line separator"},       {0x202a, 0x202e, "direction mark"},
+                  {0x202f, 0x202f, "no-break space"},       {0x205f, 0x205f, "typographic space"},
                   {0x2060, 0x2069, "zero-width character"}, {0x3000, 0x3000, "ideographic space"},
                   {0xfeff, 0xfeff, "byte-order mark"}};
     const uint8_t *bytes = (const uint8_t *)text;

@@ -33,8 +33,8 @@ size_t server_reach(const struct server *v);
 /* How many running voters can form an ensemble (voters_that_can_elect()). */
 size_t voters_joined(const struct supervisor *s);
 /* Adds voters, running, needed (null where groups or weights decide) and quorum, see votes_json(). These numbers and
- * voters_known_joined() count an unlisted voter only while it is connected. The functions above always count it, because
- * it is invisible during an election. */
+ * voters_known_joined() count an unlisted voter only while it is connected. The functions above always count it,
+ * because it is invisible during an election. */
 void set_votes(const struct supervisor *s, json_t *to);
 size_t voters_known_joined(const struct supervisor *s);
 /* Appends "2 of 3 voters", or the same in weight or groups. */

@@ -142,7 +142,8 @@ static bool read_conf(struct original *o, const char *path, const char *name, ch
         *why = xasprintf("%s is not a zoo.cfg: it contains no dataDir, clientPort or server.N line", name);
         char *problem = NULL;
         for (size_t i = 0; i < c->n && !problem; i++)
-            if ((problem = conf_invisible_problem(c->lines[i].key))) fail_with(why, "%s: %s", c->lines[i].place, problem);
+            if ((problem = conf_invisible_problem(c->lines[i].key)))
+                fail_with(why, "%s: %s", c->lines[i].place, problem);
         free(problem);
         return false;
     }

@@ -146,9 +146,10 @@ bool reserve_ports(struct cluster *c, const struct plan *p, struct ports *ports,
     for (size_t i = p->first; i < c->n; i++) {
         const struct member *m = &c->members[i];
         if (!planned[i] || planned[i] == m->client_port) continue;
-        cluster_add_notice(c, xasprintf("warning: the client port of zoo%d has changed from %u to %u, because a port of "
-                                        "its last start is in use; give your clients the new connect string",
-                                        m->id, planned[i], m->client_port));
+        cluster_add_notice(c,
+                           xasprintf("warning: the client port of zoo%d has changed from %u to %u, because a port of "
+                                     "its last start is in use; give your clients the new connect string",
+                                     m->id, planned[i], m->client_port));
     }
     return true;
 }
