@@ -37,10 +37,6 @@ NO_WARNINGS = ["--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-a
 AOT_QUICK_START = ["-XX:+UnlockDiagnosticVMOptions", "-XX:-AOTReplayTraining", "-XX:ArchiveRelocationMode=0"]
 
 
-def server_java() -> str:
-    return "java"
-
-
 def launcher_variables(options: list[str]) -> dict[str, str]:
     """Returns the environment variables with which the launcher starts Apache's servers with these options."""
     return {"SERVER_JVMFLAGS": " ".join(options)}
