@@ -50,11 +50,12 @@ TEST(other_characters_are_hashed_as_utf_16)
 TEST(valid_and_malformed_sequences_are_decoded_like_java)
 {
     static const uint8_t later[] = {'a', 0x80, 0x9f, 0xa0, 0xbf, 0xc3};
+    const size_t n = sizeof later;
     for (int lead = 0x80; lead <= 0xff; lead++) {
         bool is_same = true;
-        for (size_t i = 0; i < 3 * sizeof later * sizeof later; i++) {
-            const uint8_t bytes[] = {(uint8_t)lead, later[i % sizeof later], later[i / sizeof later % sizeof later]};
-            const struct slice text = slice_of(bytes, 1 + i / sizeof later / sizeof later);
+        for (size_t i = 0; i < 3 * n * n; i++) {
+            const uint8_t bytes[] = {(uint8_t)lead, later[i % n], later[i / n % n]};
+            const struct slice text = slice_of(bytes, 1 + i / n / n);
             uint32_t hash = 0;
             for (int32_t at = 0; at < text.len;) hash = 31 * hash + (uint32_t)java_char(text, &at);
             is_same &= java_key_of(text).hash == spread(hash);
@@ -146,7 +147,8 @@ static void must_list_like(const struct model *m, const struct tree *t)
             jute_put_string(&expected, slice_str(name_at(m, m->chains[bucket][i])));
 
     znode_children_put_hashed(tree_find(t, SLICE_OF("/p")), &listed);
-    ck_assert(slice_equal(bytes_slice(&listed), bytes_slice(&expected)));
+    ck_assert_uint_eq(listed.len, expected.len);
+    ck_assert(listed.data && expected.data && memcmp(listed.data, expected.data, listed.len) == 0);
     bytes_free(&expected);
     bytes_free(&listed);
 }
