@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Tests the packages on an arm64 machine, which qemu emulates: three servers, the death of their leader, an isolated
 server, and the example of each README. $DIST is a folder with packages, for example of `make release-check`; without it, the test builds the
-packages. The machine consists of the packages of Debian 13, which are downloaded once into
+packages. The machine consists of the packages of Debian unstable, which has Python 3.15. They are downloaded once into
 $PSEUDO_CLUSTER_CROSS (~/.cache/pseudo-cluster/cross)."""
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ PROJECT = BUILD / "cross" / "project"  # prepared with this machine's npm and Go
 CACHE = Path(os.environ.get("PSEUDO_CLUSTER_CROSS") or
              Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache", "pseudo-cluster", "cross"))
 SYSTEM = CACHE / "arm64-system"
-PACKAGES = ("base-files", "coreutils", "dash", "nodejs", "openjdk-25-jre-headless", "python3", "python3-kazoo", "python3-pip", "python3-pytest")
+PACKAGES = ("base-files", "coreutils", "dash", "nodejs", "openjdk-25-jre-headless", "python3.15", "python3-pip")
 TOOLS = {"aarch64-linux-gnu-gcc": "gcc-aarch64-linux-gnu", "qemu-aarch64-static": "qemu-user-static", "go": "golang-go", "npm": "npm"}
 QEMU = shutil.which("qemu-aarch64-static")
 # The kernel starts ELF programs for arm64 with qemu. This applies only to the namespace of this test.
@@ -68,7 +68,7 @@ def prepare() -> None:
     done = Path(f"{SYSTEM}.done")
     if not done.exists() or done.read_text(encoding="utf-8") != " ".join(PACKAGES):
         got = subprocess.run([machine.TOP + "/packaging/cross/debian", "libraries", "arm64", str(SYSTEM), *PACKAGES], check=False,
-                             env={**os.environ, "DEBIAN_RELEASE": "trixie"})
+                             env={**os.environ, "DEBIAN_RELEASE": "sid"})
         if got.returncode != 0:
             print("1..0 # SKIP Debian's packages for arm64 cannot be downloaded")
             sys.exit(77)
@@ -82,6 +82,7 @@ def prepare() -> None:
     project.run("go", "-C", "service", "test", "-c", "-o", "service.test", ".")
     project.write("test_example.py", libraries.client_example("pytest", "python"))
     shutil.copytree(DIST, PROJECT / "dist")
+    subprocess.run([sys.executable, "-m", "pip", "download", "-q", "-d", PROJECT / "dist", "kazoo", "pytest"], check=True)
     compile_java(project)
     compile_rust(libraries)
 
@@ -94,7 +95,7 @@ def install(project: Any, language: Callable[[Any], list[Callable[[], object]]])
 
 def compile_java(project: Any) -> None:
     """Compiles a test that needs only our jar. JUnit's console runs it."""
-    console, = maven.jars("junit-console-1.9.2", "org.junit.platform:junit-platform-console-standalone:1.9.2")
+    console, = maven.jars("junit-console-6.1.3", "org.junit.platform:junit-platform-console-standalone:6.1.3")
     shutil.copy(console, PROJECT / "console.jar")
     project.write("SurvivalTest.java", SURVIVAL_TEST)
     project.run("javac", "--release", "25", "-d", "classes", "-cp", f"console.jar:{project.package('pseudo-cluster-[0-9]*.jar')}", "SurvivalTest.java")
@@ -155,9 +156,9 @@ class Arm64(harness.Case):
     def test_1_pip(self) -> None:
         bundle = "/etc/ssl/certs/ca-certificates.crt"  # pip needs it even without a network, and unpacking its package does not create it
         shutil.copy(bundle, self.there.path(bundle))
-        self.expect("", "python3", "-m", "pip", "install", "-q", "--no-compile", "--break-system-packages", "--no-index", "--find-links", "dist",
-                    "pseudo-cluster")
-        self.expect("1 passed", "python3", "-m", "pytest", "-q", "-p", "no:cacheprovider", "test_example.py")
+        self.expect("", "python3.15", "-m", "pip", "install", "-q", "--no-compile", "--break-system-packages", "--no-index", "--find-links", "dist",
+                    "kazoo", "pseudo-cluster")
+        self.expect("1 passed", "python3.15", "-m", "pytest", "-q", "-p", "no:cacheprovider", "test_example.py")
 
     def test_2_programs(self) -> None:
         machine.boot_kill_and_write(self.there, "/usr/local/bin/")
@@ -170,7 +171,7 @@ class Arm64(harness.Case):
         self.there.run(*launcher, "down")
 
     def test_3_npm(self) -> None:
-        self.expect("# pass 1\n", "node", "--test")
+        self.expect("# pass 1\n", "node", "--test", "--test-reporter=tap")
 
     def test_4_go(self) -> None:
         """Without HOME, the programs are unpacked into a private folder in /tmp."""
@@ -182,7 +183,7 @@ class Arm64(harness.Case):
         jvm = min(glob.glob(self.there.path("/usr/lib/jvm/java-*-openjdk-arm64/bin/java")))  # the folder also has a second name
         jar, = glob.glob(self.there.path("/project/dist/pseudo-cluster-?.?.?.jar"))
         self.expect(" 1 tests successful ", jvm[len(self.there.root):], "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-jar", "console.jar",
-                    "--disable-banner", "--disable-ansi-colors", "-cp", f"classes:dist/{os.path.basename(jar)}", "-c", "SurvivalTest")
+                    "execute", "--disable-banner", "--disable-ansi-colors", "-cp", f"classes:dist/{os.path.basename(jar)}", "-c", "SurvivalTest")
 
     def test_6_cargo(self) -> None:
         if not (PROJECT / "example-rust").exists():

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Tests that each C file of the programs compiles against the headers of musl, the C library of Alpine. check_musl_runs.py links and runs them."""
 import os
+import shlex
 import shutil
 import subprocess
 import sys
@@ -14,11 +15,11 @@ import macos
 
 TOP = Path(__file__).resolve().parents[2]
 BUILD = Path(os.environ.get("top_builddir", ".")).resolve()
-# Without these, gcc 12 only warns about a function or a type that musl lacks.
-ERRORS = ["-Werror=implicit-function-declaration", "-Werror=incompatible-pointer-types", "-Werror=int-conversion", "-Werror=cpp"]
+CC = shlex.split(os.environ.get("CC", "cc"))
+MUSL = Path(f"/usr/include/{os.uname().machine}-linux-musl")
 
 
-@unittest.skipUnless(shutil.which("musl-gcc"), "no musl-gcc (Debian: musl-tools)")
+@unittest.skipUnless(MUSL.is_dir(), "no headers of musl (Debian: musl-dev)")
 class Headers(unittest.TestCase):
     def setUp(self):
         """Collects the headers of the libraries and of the kernel, because /usr/include also has those of glibc."""
@@ -30,8 +31,10 @@ class Headers(unittest.TestCase):
             (self.headers / Path(name).name).symlink_to("/usr/include/" + name)
 
     def errors(self, sources):
-        folders = ["-isystem", self.headers, "-isystem", self.headers / "mit-krb5", "-I", BUILD, "-Ilib", "-Iserver", "-I."]
-        command = ["musl-gcc", "-fsyntax-only", "-std=gnu2x", "-DHAVE_CONFIG_H", "-D_DEFAULT_SOURCE", "-D_XOPEN_SOURCE=600", *ERRORS, *folders, *sources]
+        of_compiler = subprocess.check_output([*CC, "-print-file-name=include"], text=True).strip()
+        folders = ["-nostdinc", "-isystem", MUSL, "-isystem", of_compiler]
+        folders += ["-isystem", self.headers, "-isystem", self.headers / "mit-krb5", "-I", BUILD, "-Ilib", "-Iserver", "-I."]
+        command = [*CC, "-fsyntax-only", "-std=gnu23", "-DHAVE_CONFIG_H", "-D_DEFAULT_SOURCE", "-D_XOPEN_SOURCE=600", "-Werror=cpp", *folders, *sources]
         done = subprocess.run(command, cwd=TOP, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
         return done.stdout if done.returncode else ""
 
