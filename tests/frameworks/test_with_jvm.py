@@ -16,7 +16,7 @@ from examples import client_example, example, service_example
 from user_project import NEWEST, TOP, forms, replaced
 
 GRADLE = "9.3.1"
-CONSOLE = "org.junit.platform:junit-platform-console-standalone:1.10.1"
+CONSOLE = "org.junit.platform:junit-platform-console-standalone:6.1.3"
 PARALLEL = "junit.jupiter.execution.parallel"
 EXPLORES = "-Dpseudo-cluster.explore '-Dpseudo-cluster.explore.only=create /job#:reply lost'"
 
@@ -204,7 +204,7 @@ class Jvm(user_project.Case):
         self.assertIn("junit-vintage-engine", self.shell(f"java -Dpseudo-cluster.explore {path} org.junit.runner.JUnitCore FirstTest", status=1))
 
     @harness.nightly
-    @maven.uses("org.testng:testng:7.5.1")
+    @maven.uses("org.testng:testng:7.13.0")
     def test_testng(self):
         path = self.prepare("TestNG")
         run = f"java {path} org.testng.TestNG -testclass"
@@ -213,7 +213,7 @@ class Jvm(user_project.Case):
 
     # The compiler comes first, so that Maven takes its version of Scala's libraries.
     @harness.nightly
-    @maven.uses("org.scala-lang:scala-compiler:2.13.10", "org.scalatest:scalatest_2.13:3.2.19")
+    @maven.uses("org.scala-lang:scala-compiler:2.13.18", "org.scalatest:scalatest_2.13:3.2.20")
     def test_scalatest(self):
         path = self.prepare("ScalaTest", language="scala")
         run = f"java {path} org.scalatest.tools.Runner -R . -oW"
@@ -222,7 +222,7 @@ class Jvm(user_project.Case):
         self.assertIn("succeeded 2, failed 0", self.shell(f"{run} -s FirstTest -s SecondTest -P2"))
 
     @harness.nightly
-    @maven.uses("org.springframework:spring-test:5.3.39", "org.springframework:spring-context:5.3.39", CONSOLE)
+    @maven.uses("org.springframework:spring-test:7.1.1", "org.springframework:spring-context:7.1.1", CONSOLE)
     def test_spring(self):
         path = self.prepare("Spring")
         run = f"java {path} org.junit.platform.console.ConsoleLauncher execute"
@@ -231,7 +231,7 @@ class Jvm(user_project.Case):
         self.assertIn(" 2 tests successful", self.shell(f"{run} -c SecondTest --config {PARALLEL}.enabled=true --config {PARALLEL}.mode.default=concurrent"))
 
     @harness.nightly
-    @maven.uses("org.jetbrains.kotlin:kotlin-compiler-embeddable:2.0.21")
+    @maven.uses("org.jetbrains.kotlin:kotlin-compiler-embeddable:2.5.0")
     def test_a_block_in_kotlin(self):
         path = self.prepare("")
         self.write("Block.kt", KOTLIN)

@@ -205,7 +205,7 @@ def maven(project: Project) -> list[Callable[[], object]]:
         project.write("pom.xml", re.sub(r"    <dependency>\s+<groupId>pseudo-cluster</groupId>.*?</dependency>\n", "", pom, flags=re.DOTALL))
         project.write("src/test/java/EmptyTest.java", "class EmptyTest { @org.junit.jupiter.api.Test void passes() {} }\n")
         project.run(*mvn, "test")
-        project.run(*mvn, "org.apache.maven.plugins:maven-install-plugin:3.1.3:help")
+        project.run(*mvn, "org.apache.maven.plugins:maven-install-plugin:3.2.0:help")
         (project.folder / "src/test/java/EmptyTest.java").unlink()
         project.write("pom.xml", pom)
         project.write("src/test/java/SurvivalTest.java", client_example("junit5", "java"))
@@ -221,7 +221,7 @@ def maven(project: Project) -> list[Callable[[], object]]:
 
 def install_jar(project: Project, mvn: list[str]) -> None:
     jar = project.package("pseudo-cluster-[0-9]*.jar")
-    project.run(*mvn, "org.apache.maven.plugins:maven-install-plugin:3.1.3:install-file", f"-Dfile={jar}", "-DgroupId=pseudo-cluster",
+    project.run(*mvn, "org.apache.maven.plugins:maven-install-plugin:3.2.0:install-file", f"-Dfile={jar}", "-DgroupId=pseudo-cluster",
                 "-DartifactId=pseudo-cluster", f"-Dversion={jar.stem.rpartition('-')[2]}", "-Dpackaging=jar")
 
 

@@ -11,7 +11,7 @@ import tempfile
 
 import ensemble
 
-COPY = "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies"
+COPY = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies"
 POM = """<project xmlns="http://maven.apache.org/POM/4.0.0">
 <modelVersion>4.0.0</modelVersion>
 <groupId>pseudo-cluster</groupId><artifactId>interop</artifactId><version>1</version><packaging>pom</packaging>
