@@ -44,9 +44,9 @@ class SurvivalTest {
 
     @Test
     void survivesItsLeader() {
-        zk.kill("leader");
-        zk.waitFor("serving");
-        zk.expect("leader-changes", 1);
+        zk.kill(pseudocluster.Target.LEADER);
+        zk.await().untilServing();
+        zk.expect().leaderChanges().isEqualTo(1);
     }
 }
 """
