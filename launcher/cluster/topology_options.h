@@ -10,7 +10,7 @@
  *
  *   AS_FLAG(field)                         a bool
  *   AS_NUMBER(field, least, most, takes)   a long, which is 0 without the option. `takes` describes the valid values
- *   AS_TEXT(field, takes)                  a value that parse_FIELD() reads and format_FIELD() writes
+ *   AS_TEXT(field, takes)                  a value with two functions, such as parse_tls() and format_tls()
  *   AS_SETTING(function)                   lines of zoo.cfg, which the function adds to `settings`
  *
  * `field` is a member of struct topology, and its key in the file. Members of struct stored_option may follow. */
