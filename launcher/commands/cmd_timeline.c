@@ -12,6 +12,7 @@
 #include "launcher/history/incidents/incident_brief.h"
 #include "launcher/history/incidents/incident_owners.h"
 #include "launcher/history/incidents/incident_show.h"
+#include "launcher/history/incidents/incident_znodes.h"
 #include "launcher/history/losses/loss_text.h"
 #include "launcher/history/sessions/session_fields.h"
 #include "launcher/page/report.h"
@@ -37,6 +38,7 @@ struct wish {
 
 static struct wish given;
 static struct service_lines sessions;
+static json_t *listing; /* the answer to the request `services`, or NULL */
 
 /* Parses the value of --since: a duration, @ and a Unix time, a date, or a time of day, which means the last such time
  * in the past. */
@@ -151,6 +153,13 @@ static void put_losses(struct bytes *b, const struct cluster *cluster, const str
     json_decref(status);
 }
 
+/* Adds the sessions and the ephemeral znodes that the page and a report describe. */
+static void add_clients(json_t *to, const struct incident *i, const struct events_log *log)
+{
+    session_fields_add(to, i, log, &sessions);
+    incident_znodes_add(to, i, log, FIELD(listing, result_line, services));
+}
+
 static int show(const struct wish *w, const struct globals *g, const struct events_log *log, const struct incidents *in,
                 const struct cluster *cluster)
 {
@@ -166,7 +175,7 @@ static int show(const struct wish *w, const struct globals *g, const struct even
         json_t *all = json_array();
         for (size_t i = first; i < end; i++) {
             json_t *one = incident_json(&in->all[i], log, "pseudo-cluster");
-            session_fields_add(one, &in->all[i], log, &sessions);
+            add_clients(one, &in->all[i], log);
             json_array_append_new(all, one);
         }
         json_t *samples = samples_near(log, in, first, end);
@@ -199,7 +208,7 @@ static int show(const struct wish *w, const struct globals *g, const struct even
         if (g->json) {
             json_t *one = incident_json(&in->all[i], log, cluster->call);
             if (has_cards) card_add_json(one, &in->all[i], &in->all[first], &in->all[end - 1], log);
-            if (has_cards) session_fields_add(one, &in->all[i], log, &sessions);
+            if (has_cards) add_clients(one, &in->all[i], log);
             if (has_cards) client_owners_add(one, &in->all[i], log, &owners);
             talk_json(one);
             json_decref(one);
@@ -230,10 +239,9 @@ static void follow_sessions(struct events_log *log, struct request_counts *count
     bool has_service = false;
     for (size_t i = 0; i < log->n_events; i++) has_service |= log->events[i].kind == TRACE_SERVICE;
     if (has_service || log->n_samples > 0) {
-        json_t *listing = services_list(ensemble, NULL);
+        listing = services_list(ensemble, NULL);
         request_counts_read_clients(counts, ensemble->cluster.dir);
         session_history_count(&sessions.history, counts, FIELD(listing, result_line, services));
-        json_decref(listing);
     }
 
     for (const struct event_line *event = log->events; event < log->events + log->n_events; event++) {
@@ -310,6 +318,7 @@ static int run_timeline(const struct command *self, struct globals *g, int argc,
     else if (!exit)
         exit = show_incidents(&given, g, &log, &ensemble.cluster);
     service_lines_free(&sessions);
+    json_decref(listing);
     request_counts_free(&counts);
     events_log_free(&log);
     cluster_handle_close(&ensemble);

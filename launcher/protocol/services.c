@@ -70,6 +70,7 @@ bool service_state_is_alive(enum service_state state)
 void service_drop_private_fields(json_t *service)
 {
     json_object_del(service, FIELD_KEY(status_service, events));
+    json_object_del(service, FIELD_KEY(status_service, znode_history));
     json_object_del(service, FIELD_KEY(status_service, spawned_us));
     json_object_del(service, FIELD_KEY(status_service, due_us));
     json_object_del(service, FIELD_KEY(status_service, replaced));
@@ -101,6 +102,19 @@ char *service_state_text(const json_t *service)
     if (service_state_of(service) != SERVICE_CRASHED) return xstrdup(state);
     if (*signal) return xasprintf("%s (%s)", state, signal);
     return exit ? xasprintf("%s (exit %" PRId64 ")", state, exit) : xstrdup(state);
+}
+
+char *service_missing_znodes_text(const json_t *service)
+{
+    const json_t *lost = FIELD(service, status_service, lost_znodes), *paths = FIELD(lost, lost_znodes, paths);
+    bool is_open = !FIELD_HAS(lost, lost_znodes, ended_us) && service_state_is_alive(service_state_of(service));
+    if (!is_open || strcmp(FIELD(lost, lost_znodes, state), ZNODES_MISSING) != 0) return NULL;
+
+    int64_t count = FIELD(lost, lost_znodes, count);
+    const char *first = json_string_value(json_array_get(paths, 0));
+    if (count == 1) return xasprintf("%s is missing", first);
+    if (count == 2) return xasprintf("%s and %s are missing", first, json_string_value(json_array_get(paths, 1)));
+    return xasprintf("%s and %" PRId64 " other znodes are missing", first, count - 1);
 }
 
 void service_put_forced(struct bytes *b, const char *name)

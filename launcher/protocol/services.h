@@ -47,9 +47,11 @@ struct status_service {
     const char *name, *state, *signal, *log, *ready;
     int64_t id, pid, keeper, checker, exit, restarts;
     bool lazy, restart;
+    json_t *lost_znodes; /* the last struct lost_znodes, if a session has expired with ephemeral znodes */
 
     /* Only in the answer to the request `services`. */
     json_t *events;
+    json_t *znode_history;      /* the latest struct lost_znodes, oldest first */
     int64_t spawned_us, due_us; /* by the clock of events; the latter is the end of its --for, or 0 */
     bool replaced;              /* a later service has its name */
     bool can_check;             /* it has a check, and its keeper still accepts orders */
@@ -60,6 +62,19 @@ struct status_service {
 };
 /* Removes the fields that the status does not have. */
 void service_drop_private_fields(json_t *service);
+
+/* What has become of the ephemeral znodes of expired sessions (history/sessions/znode_return.h). */
+struct lost_znodes {
+    const char *state;
+    json_t *paths; /* the first of `count` znodes: the missing or taken ones, or else all */
+    int64_t count;
+    int64_t lost_us, ended_us; /* by the clock of events; the latter is their return, or the end of the comparison */
+    const char *taker;         /* the service that has taken over the first znode */
+    bool same_path;            /* that znode has the same path again */
+};
+#define ZNODES_MISSING "missing"
+/* Returns "/worker is missing" if a service lacks znodes now, which the caller frees. Otherwise returns NULL. */
+[[nodiscard]] char *service_missing_znodes_text(const json_t *service);
 
 /* Returns the last element of the array with this name, or NULL. */
 const json_t *service_find(const json_t *services, const char *name);

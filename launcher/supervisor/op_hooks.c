@@ -7,6 +7,7 @@
 #include "launcher/supervisor/ops/ops_inject.h"
 #include "launcher/supervisor/process/starts.h"
 #include "launcher/supervisor/services/kept_sessions.h"
+#include "launcher/supervisor/services/lost_znodes.h"
 #include "launcher/system/secrets.h"
 #include "os/files/text.h"
 
@@ -66,6 +67,8 @@ static void on_event(struct supervisor *s, const struct event_line *event)
 
 static void on_answer(struct supervisor *s, const json_t *answer)
 {
+    if (lost_znodes_take_answer(s, answer)) return;
+
     at_request_take_answer(s, answer);
     list_each(link, &s->ops) {
         struct op *o = op_at(link);

@@ -97,6 +97,11 @@ static bool room(struct control_channel *c)
     return true;
 }
 
+bool control_is_busy(const struct control_channel *c)
+{
+    return !c || bytes_waiting(&c->out) > OUT_MAX / 4;
+}
+
 void control_event(struct control_channel *c, const struct trace_event *f, struct slice writes)
 {
     if (c && room(c)) trace_json(&c->out, c->sid, f, writes);

@@ -44,6 +44,9 @@ void control_hold(struct control_channel *c, bool on);
 /* Like control_poll(), but then handles further messages while the server is held back, for at most 3 s. */
 void control_await_release(struct control_channel *c);
 
+/* Returns true if so many lines are waiting that an optional one could displace an event. */
+bool control_is_busy(const struct control_channel *c);
+
 /* Begins an event that does not come from the core. The caller adds its fields with FIELD_PUT() and then
  * calls control_end(). Returns NULL, which both accept, if the line is dropped. */
 struct json_writer *control_begin(struct control_channel *c, enum trace_kind kind);

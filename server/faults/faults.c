@@ -70,6 +70,7 @@ static void stepped(struct supervision *s, const struct event *e, const struct u
     struct faults *f = faults_of(s);
     if (!f->messages.core) return; /* the data are being loaded */
     usage_take_event(&f->messages, e);
+    ephemerals_report_expiries(&f->messages, u);
     term_update(&f->messages);
     crash_update(&f->messages.crash, u);
     steps_update(&f->messages, e, u);

@@ -10,6 +10,7 @@ extern const struct message clock_messages[];
 extern const struct message committed_messages[];
 extern const struct message crash_messages[];
 extern const struct message disk_mode_messages[];
+extern const struct message ephemerals_messages[];
 extern const struct message expire_messages[];
 extern const struct message follow_messages[];
 extern const struct message links_messages[];
@@ -22,23 +23,8 @@ extern const struct message term_messages[];
 extern const struct message usage_messages[];
 
 const struct message *const message_tables[] = {
-    admin_port_messages,
-    at_request_messages,
-    certificate_messages,
-    clients_messages,
-    clock_messages,
-    committed_messages,
-    crash_messages,
-    disk_mode_messages,
-    expire_messages,
-    follow_messages,
-    links_messages,
-    members_messages,
-    snapshot_messages,
-    status_messages,
-    stepdown_messages,
-    steps_messages,
-    term_messages,
-    usage_messages,
-    NULL,
+    admin_port_messages, at_request_messages, certificate_messages, clients_messages,    clock_messages,
+    committed_messages,  crash_messages,      disk_mode_messages,   ephemerals_messages, expire_messages,
+    follow_messages,     links_messages,      members_messages,     snapshot_messages,   status_messages,
+    stepdown_messages,   steps_messages,      term_messages,        usage_messages,      NULL,
 };

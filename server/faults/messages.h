@@ -98,6 +98,9 @@ struct json_writer *message_answer(struct messages *o, struct slice id);
 void expiries_end_iteration(struct messages *o);
 void expiries_free(struct messages *o);
 
+/* Reports the ephemeral znodes of the sessions that a step of the core has expired. (ephemerals.c) */
+void ephemerals_report_expiries(struct messages *o, const struct update *u);
+
 /* Frees o->copies. (committed.c) */
 void znode_copies_free(struct messages *o);
 

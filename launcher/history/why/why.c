@@ -354,7 +354,7 @@ void why_ensemble(struct why *w, const struct why_scene *s)
     why_losses(w, s);
     why_delays(w, s, NO_SERVER);
     why_refusals(w, s, NO_SERVER);
-    why_crashed_services(w, s, NULL);
+    why_failed_services(w, s, NULL);
 }
 
 /* Returns a text such as "there is no leader: 1 of 3 voters run, and 2 are needed". The caller frees it. */

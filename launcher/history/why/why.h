@@ -158,9 +158,9 @@ void why_add_delay(struct why *w, const struct why_scene *s, const struct event_
  * clients. Does not change w->well, because the servers work as they should. */
 void why_refusals(struct why *w, const struct why_scene *s, int64_t server);
 
-/* Implemented in why_services.c. Adds each service of `spawn` that has crashed, or only the one with this name. Does
- * not change w->well, which is about the ensemble. */
-void why_crashed_services(struct why *w, const struct why_scene *s, const char *only);
+/* Implemented in why_services.c. Adds each service of `spawn` that has crashed or lacks its ephemeral znodes, or only
+ * the one with this name. Does not change w->well, which is about the ensemble. */
+void why_failed_services(struct why *w, const struct why_scene *s, const char *only);
 
 /* Implemented in why_advice.c. Adds the advice for a cause and the reason in its event, unless it is there already. */
 void why_advise(struct why *w, const char *cause, const char *reason);

@@ -331,7 +331,7 @@ bool why_session(struct why *w, const struct why_scene *s, int64_t session)
     const struct session_trail *trail = session_history_get(&h, session);
     const struct life l = life_of(s, trail);
     bool is_known = explain(w, s, &l, session_end_of(trail));
-    if (is_known && trail->service) why_crashed_services(w, s, trail->service);
+    if (is_known && trail->service) why_failed_services(w, s, trail->service);
 
     free(l.name);
     session_history_free(&h);

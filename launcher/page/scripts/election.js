@@ -27,7 +27,7 @@ function drawSteps(incident, { title, reason, steps, since_us: since }, button) 
 const VERDICT_LEAST = 64; // the height of its title and its headline, in pixels
 
 /** Uses the compact form if the steps do not fit into the section, or if the chart needs the space. If they still do not fit, the verdict
- * above them shrinks and scrolls, unless it reports a loss. */
+ * above them shrinks and scrolls, unless it reports a loss or has a remedy. */
 function fitSteps() {
   const [section, verdict] = [at("election"), at("latest")];
   const { scrollTop } = verdict;
@@ -37,7 +37,7 @@ function fitSteps() {
   section.classList.toggle("compact", isBesideChart || section.scrollHeight > section.clientHeight);
 
   const lacking = section.scrollHeight - section.clientHeight;
-  if (lacking > 0 && !verdict.matches(".with-loss")) verdict.style.maxHeight = `${Math.max(VERDICT_LEAST, verdict.offsetHeight - lacking)}px`;
+  if (lacking > 0 && !verdict.matches(".with-loss, :has(.remedy)")) verdict.style.maxHeight = `${Math.max(VERDICT_LEAST, verdict.offsetHeight - lacking)}px`;
   verdict.scrollTop = scrollTop;
 }
 new ResizeObserver(() => requestAnimationFrame(fitSteps)).observe(at("election"), { box: "border-box" });

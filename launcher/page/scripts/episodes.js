@@ -13,7 +13,7 @@ import { nameServers } from "./show.js";
  * @typedef {{incident: number, t: number, at: string, kind: string, what: string, over: boolean, writes_stopped: boolean, facts: Event[],
  *   verdict: ?Verdict, user_verdict?: ?Verdict, has_services?: boolean, writes: {fate: string, session: string}[],
  *   outages: {text: string, since_us: number, lasted_us: ?number}[], sessions?: import("./service_lines.js").Session[],
- *   remedies?: Record<string, string>}} Incident
+ *   lost_znodes?: import("./service_lines.js").Comparison[], remedies?: Record<string, string>}} Incident
  *   An object of `timeline --json`, with the fields for the page.
  */
 /**

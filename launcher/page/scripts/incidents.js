@@ -2,7 +2,7 @@
 import { withPastTitles } from "./commands.js";
 import { drawEvents, drawLanes, isLeaderless } from "./lanes.js";
 import { drawLossBadge, lossesIn } from "./losses.js";
-import { connectionLosses, lossesByService, serviceLine } from "./service_lines.js";
+import { comparisonOf, connectionLosses, lossesByService, serviceLine } from "./service_lines.js";
 import { ask, dateAndTime, duration, html, prose, read, throwIfFailure, timeOfDay, rememberOpen } from "./show.js";
 
 /** The phases of an election, each with its end, as `help timeline` explains them. */
@@ -43,7 +43,7 @@ export function drawIncident(incident, replay, { lasts = false, opened, follow, 
   const length = lengthOf(incident, lasts);
   const losses = lossesIn(incident);
   const sentences = lasts ? [] : incident.says.filter((text) => text.replace(" were ", " ") !== length); // the badge has the length
-  const ofServices = [...lossesByService(connectionLosses(incident))].map(([name, own]) => html("li", {}, `service ${name} ${serviceLine(name, own).text}`));
+  const ofServices = [...lossesByService(connectionLosses(incident))].map(([name, own]) => html("li", {}, `service ${name} ${serviceLine(name, own, comparisonOf(name, [incident])).text}`));
   const button = html("button", { type: "button", class: "replay", "aria-label": `Replay incident ${number}`, "data-incident": number, onclick: () => replay(incident) }, "Replay");
   return html("li", { id: `i${number}`, class: incident.writes_stopped || lasts ? "stopped" : "" },
     html("div", { class: "line" }, html("a", { href: link, "aria-label": `Incident ${number}` }, String(number)), html("time", { datetime: incident.at, title: incident.at }, timeOf(incident)), html("strong", {}, ...prose(incident.what)),

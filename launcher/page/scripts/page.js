@@ -17,8 +17,8 @@ import { electedOf, isId, leaveAll, nearest, newModel, take } from "./model.js";
 import { Panel } from "./panel.js";
 import { presentOf } from "./present.js";
 import { findPage } from "./rejoin.js";
-import { readEphemerals, takeServiceIncidents } from "./service_verdict.js";
-import { isServiceCrash, pausedServices, showServices } from "./services.js";
+import { takeServiceIncidents } from "./service_verdict.js";
+import { isServiceCrash, pausedServices, showServices, troublesOfServices } from "./services.js";
 import { countSessions, nameSessions } from "./sessions.js";
 import { Stage } from "./stage.js";
 import { beginStrip, showStrip } from "./strip.js";
@@ -53,9 +53,9 @@ function hear(line) {
   if (outdatesWay(line)) follower.replay.close();
   if (line.fact === "lost-leader") holdScreen();
   if (line.fact === "unavailable") logs.yieldToElection();
-  const paused = pausedServices(model.cluster).join();
+  const troubles = troublesOfServices(model.cluster);
   take(model, line);
-  if (pausedServices(model.cluster).join() !== paused) lookAgain(0);
+  if (troublesOfServices(model.cluster) !== troubles) lookAgain(0);
   if (["session-expired", "session-closed"].includes(line.fact)) tree.dropSession(line.session);
   if (stage.isAutomatic && isNews(line)) stage.stop();
   stage.showCommand(line, isLesson() ? call : "pseudo-cluster"); // without -C, the command would select the user's own cluster
@@ -259,6 +259,7 @@ function showPresent() {
   showHead();
   showReplayWrites();
   showServices((connected && present.cluster?.services) || [], panel.chosen?.service, choose);
+  at("service-limit").hidden = [...present.servers.values()].every(({ engine }) => engine === "zkserver");
   showEpisode();
 }
 
@@ -507,7 +508,6 @@ await beginLessons(play, follower.replay, call); // the title depends on it
 followTogether(listen);
 setInterval(() => (showMoment(), present.cluster && panel.show(), requestFrame()), 200);
 setInterval(watchPlaces, 100);
-setInterval(() => connected && readEphemerals(model), 500); // also in a hidden tab, because the fault can come from a terminal
 setInterval(() => document.hidden || !connected || logs.look(), 200);
 setInterval(() => document.hidden || !connected || (updateSessions(), tree.look(), panel.readOutput()), 1000);
 setInterval(() => document.hidden || !connected || at("causes").matches(":hover, :focus-within") || showWhy(), 10000); // it contains durations

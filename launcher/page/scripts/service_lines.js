@@ -7,17 +7,18 @@ import { duration } from "./show.js";
  *   connections: {lost_us: ?number}[], successor: ?{session: string, opened_us: number}}} Session
  *   An element of the field `sessions` of an incident. Its times are by the clock of events.
  */
-/** @typedef {{t: number, facts: {t: number}[], sessions?: Session[], has_services?: boolean}} WithSessions An incident. */
+/** @typedef {{t: number, facts: {t: number}[], sessions?: Session[], has_services?: boolean, lost_znodes?: Comparison[]}} WithSessions An incident. */
 /**
  * @typedef {{session: string, service: ?string, since: number, until: ?number, isKept: boolean, hasExpired: boolean, successor?: string}} Loss
  *   The loss of a connection. until: the time of the reconnect or of the new session. isKept: the client has reconnected to its session.
  */
 /**
- * @typedef {{restored: number, missing: string[], taken?: {path: string, by: string}}} Comparison
- *   What has become of the ephemeral znodes of a service. restored: their number if the service has all of them again, else 0.
+ * @typedef {{state: string, paths: string[], count: number, ended_us?: number, taker?: string, same_path?: boolean, service?: string,
+ *   remedy?: string}} Comparison
+ *   What has become of the ephemeral znodes of a service: struct lost_znodes of launcher/protocol/services.h.
  */
 /**
- * @typedef {{state: string, waited: number, isLate: boolean, hasOtherSession: boolean, znodes: ?Comparison}} Knowledge
+ * @typedef {{state: string, waited: number, isLate: boolean, hasOtherSession: boolean}} Knowledge
  *   What only the live page knows about a service. waited: the time since the loss. isLate: it has had the time to reconnect.
  */
 /** @typedef {{name: string, text: string, cause?: string, isAway?: boolean}} Line
@@ -65,28 +66,45 @@ function afterSlowest(losses)
     return slowest < 0 ? "" : ` after ${duration(slowest)}`;
 }
 
-/** Returns the end of a line, which describes the ephemeral znodes, and the cause if the service must create them.
- * @param {?Comparison | undefined} znodes */
-function describeZnodes(znodes) {
-  if (znodes?.restored) return { text: `, and has its ${znodes.restored > 1 ? `${znodes.restored} ephemeral znodes` : "ephemeral znode"} again` };
-  if (znodes?.taken) return { text: `, and ${znodes.taken.by} has taken over ${znodes.taken.path}` };
-  if (!znodes?.missing.length) return { text: "" };
+/** Returns the last comparison of a service in these incidents.
+ * @param {string} name
+ * @param {WithSessions[]} incidents Oldest first. */
+export const comparisonOf = (name, incidents) => incidents.flatMap(({ lost_znodes: all = [] }) => all).filter(({ service }) => service === name).at(-1);
 
-  const { missing } = znodes;
-  const named = missing.length > PATHS_NAMED ? [missing[0], `${missing.length - 1} other znodes`] : missing;
-  return { text: `, but ${named.join(" and ")} ${missing.length > 1 ? "are" : "is"} missing`, cause: "lost-session" };
+/** Returns true if a service lacks its ephemeral znodes now.
+ * @param {Comparison} [znodes] */
+export const areMissing = (znodes) => znodes?.state === "missing" && znodes.ended_us === undefined;
+
+/** Returns "/worker is missing".
+ * @param {Comparison} znodes */
+export function describeMissing({ paths, count }) {
+  const named = count > PATHS_NAMED ? [paths[0], `${count - 1} other znodes`] : paths;
+  return `${named.join(" and ")} ${count > 1 ? "are" : "is"} missing`;
+}
+
+/** Returns the end of a line, which describes the ephemeral znodes, and the cause if the service must create them.
+ * @param {Comparison} [znodes] */
+function describeZnodes(znodes) {
+  if (znodes?.state === "back") return { text: `, and has its ${znodes.count > 1 ? `${znodes.count} ephemeral znodes` : "ephemeral znode"} again` };
+  if (znodes?.state === "missing") return { text: `, but ${describeMissing(znodes)}`, cause: "lost-session" };
+  if (znodes?.state === "unknown") return { text: ", but its ephemeral znodes could not be read" };
+  if (znodes?.state !== "taken") return { text: "" };
+
+  const { paths: [path], same_path: isSame, taker = "another client" } = znodes;
+  return { text: `, and ${taker} has taken over ${isSame ? path : `its role under ${path.slice(0, path.lastIndexOf("/")) || "/"}`}` };
 }
 
 /** Describes a service that has neither reconnected nor opened a new session.
  * @param {Loss[]} losses
+ * @param {Comparison} [znodes]
  * @param {Knowledge} [known] */
-function describeAbsence(losses, known) {
+function describeAbsence(losses, znodes, known) {
   const hasExpired = losses.every((loss) => loss.hasExpired);
   const sessions = losses.length > 1 ? `${losses.length} sessions` : `session ${losses[0].session}`;
   const lost = hasExpired ? `lost ${sessions}` : `lost the connection of ${sessions}`;
   if (!known) return { text: lost };
 
-  const { state, waited, isLate, hasOtherSession, znodes } = known;
+  const { state, waited, isLate, hasOtherSession } = known;
   if (hasOtherSession) {
     const { text, cause } = describeZnodes(znodes);
     return { text: `${lost}${text || ", and has another session"}`, cause };
@@ -98,21 +116,25 @@ function describeAbsence(losses, known) {
   return { text, cause: isLate ? (hasExpired ? "no-new-session" : "gave-up") : undefined };
 }
 
-/** Returns the line about one service. Without `known`, it describes only the sessions, and has no cause.
+/** Returns the line about one service. Without `known`, it omits how long the service has been disconnected.
  * @param {string} name
  * @param {Loss[]} losses
+ * @param {Comparison} [znodes]
  * @param {Knowledge} [known]
  * @returns {Line} */
-export function serviceLine(name, losses, known) {
+export function serviceLine(name, losses, znodes, known) {
   const ended = losses.filter(({ isKept }) => !isKept);
   const replaced = ended.filter(({ successor }) => successor);
-  if (ended.length === 0)
-      return {name, text : `reconnected${afterSlowest(losses)}, and kept its session${losses.length > 1 ? "s" : ""}`};
-  if (replaced.length === 0) return { name, isAway: true, ...describeAbsence(ended, known) };
+  if (ended.length === 0) {
+    const kept = `kept its session${losses.length > 1 ? "s" : ""}`;
+    const { text, cause } = describeZnodes(znodes); // they can be missing since an earlier incident
+    return { name, text: cause ? `${kept}${text}` : `reconnected${afterSlowest(losses)}, and ${kept}`, cause };
+  }
+  if (replaced.length === 0) return { name, isAway: true, ...describeAbsence(ended, znodes, known) };
 
   const opened = replaced.length > 1 ? `${replaced.length} new sessions` : "a new session";
   const lacking = replaced.length < ended.length ? ` for ${ended.length} lost ones` : "";
-  const { text, cause } = describeZnodes(known?.znodes);
+  const { text, cause } = describeZnodes(znodes);
   // The delay of a service that lacks a znode would only distract.
   return {name, text : `opened ${opened}${lacking}${cause ? "" : afterSlowest(replaced)}${text}`, cause};
 }

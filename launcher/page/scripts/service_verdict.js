@@ -1,49 +1,25 @@
 // The lines about services on the live page. It adds to the sessions of an incident what only the present shows: the state of each
-// service, the time without a connection, and the ephemeral znodes.
-import { ZnodeComparison, readingOf } from "./ephemerals.js";
-import { connectionLosses, lossesByService, otherClientsLine, serviceLine } from "./service_lines.js";
+// service, and the time without a connection.
+import { comparisonOf, connectionLosses, lossesByService, otherClientsLine, serviceLine } from "./service_lines.js";
 import { serviceOfSession } from "./sessions.js";
-import { askServer } from "./show.js";
 
 /** @typedef {import("./service_lines.js").Loss} Loss */
 /** @typedef {import("./episodes.js").Incident} Incident */
 /** @typedef {import("./present.js").State} State */
 
-const READINGS_KEPT = 30; // they last until the incident of a loss has been read
 const RECONNECT_WITHIN_US = 5e6; // while a server accepts the service
 const BACKOFF_MOST_US = 120e6; // some clients double their pauses, so they get the length of an outage, up to this time
 const REPAIRS = ["heal", "resume", "start", "restart"]; // the kinds of incident after which a waiting service can reconnect
 
-/** @type {import("./ephemerals.js").Reading[]} */
-let readings = [];
-let readingDue = 0;
 /** @type {Incident[]} */
 let incidents = []; // oldest first
 /** @type {Map<Incident, Loss[]>} */
 let losses = new Map();
 /** @type {Map<string, string>} */
 let services = new Map(); // by session, for those of the incidents
-/** @type {Map<string, ZnodeComparison>} */
-const comparisons = new Map(); // by a lost session
 
 /** @param {string} session */
 const serviceOf = (session) => services.get(session) ?? serviceOfSession(session);
-
-/** Returns what has become of the ephemeral znodes of a service; null if that is unknown.
- * @param {string} name
- * @param {Loss[]} own */
-function compareZnodes(name, own) {
-  const ended = own.filter(({ isKept }) => !isKept);
-  if (ended.length === 0) return null;
-  const comparison = comparisons.get(ended[0].session) ?? new ZnodeComparison(name, serviceOf);
-  comparisons.set(ended[0].session, comparison);
-  return comparison.update(ended, readings);
-}
-
-/** Updates the comparisons of all incidents, because the user can select an earlier one when its readings are gone. */
-function compareAll() {
-  for (const ofIncident of losses.values()) for (const [name, own] of lossesByService(ofIncident)) compareZnodes(name, own);
-}
 
 /** Stores the incidents that the page has read.
  * @param {Incident[]} recent Oldest first. */
@@ -52,22 +28,6 @@ export function takeServiceIncidents(recent) {
   losses = new Map(recent.map((incident) => [incident, connectionLosses(incident)]));
   services = new Map(recent.flatMap(({ sessions = [] }) => sessions).flatMap(({ session, service, successor }) =>
     (service ? [session, successor?.session ?? session].map((id) => /** @type {[string, string]} */ ([id, service])) : [])));
-  for (const session of comparisons.keys()) if (!services.has(session)) comparisons.delete(session);
-  compareAll();
-}
-
-/** Reads the ephemeral znodes from the leader if there are services. A large response is read less often.
- * @param {State} model */
-export async function readEphemerals({ cluster, leader, stopped }) {
-  const began = performance.now();
-  if (!cluster?.services?.length || leader === null || stopped || began < readingDue) return;
-  readingDue = Infinity;
-  const dump = await askServer(leader, "dump").catch(() => null);
-  readingDue = began + Math.min(5 * (performance.now() - began), 5000);
-  if (!dump?.session_id_to_ephemeral_paths || !dump.expiry_time_to_session_ids) return;
-
-  readings = [...readings.slice(1 - READINGS_KEPT), readingOf(dump, began)];
-  compareAll();
 }
 
 /** Returns true if the last process of a service had exited before this time.
@@ -120,12 +80,13 @@ export function describeClients(shown, present, now) {
   const connected = [...present.sessions].filter(([, server]) => server !== null).map(([session]) => session);
   const lines = [...lossesByService(all)].map(([name, own]) => {
     const service = present.cluster?.services?.find((row) => row.name === name);
-    if (!service) return serviceLine(name, own);
+    const znodes = comparisonOf(name, shown);
+    if (!service) return serviceLine(name, own, znodes);
 
     const since = Math.min(...own.map((loss) => loss.since));
     const isLate = !service.lazy && hasHadTime(name, since, present, now);
     const hasOtherSession = connected.some((id) => serviceOf(id) === name && !own.some(({ session, isKept }) => session === id && !isKept));
-    return serviceLine(name, own, { state: service.state, waited: now - since, isLate, hasOtherSession, znodes: compareZnodes(name, own) });
+    return serviceLine(name, own, znodes, { state: service.state, waited: now - since, isLate, hasOtherSession });
   });
 
   return {

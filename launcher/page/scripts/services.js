@@ -1,7 +1,11 @@
 // The services of `spawn`: their list on the live page, and their events in a report.
+import { areMissing, comparisonOf, describeMissing } from "./service_lines.js";
 import { at, html, prose, setText, timeOfDay } from "./show.js";
+import { drawChange } from "./verdict.js";
 
-/** @typedef {{name: string, state: string, pid?: ?number, exit?: number, signal?: string, restarts?: number, lazy?: boolean}} Service
+/** @typedef {import("./service_lines.js").Comparison} Comparison */
+/** @typedef {{name: string, state: string, pid?: ?number, exit?: number, signal?: string, restarts?: number, lazy?: boolean,
+ *   lost_znodes?: Comparison}} Service
  *   A row of the status. */
 /**
  * @typedef {{fact: string, t: number, says?: string, service?: string, change?: string, ordered?: boolean, exit?: number, signal?: string,
@@ -15,6 +19,16 @@ export const serviceRuns = ({ state }) => !["down", "exited", "crashed"].include
 /** Returns the names of the paused services in a status.
  * @param {?{services?: Service[]}} cluster */
 export const pausedServices = (cluster) => (cluster?.services ?? []).filter(({ state }) => state === "paused").map(({ name }) => name);
+
+/** Returns a text that changes if a service is paused or resumed, or if the comparison of its ephemeral znodes has a new result. No event
+ * reports that result.
+ * @param {?{services?: Service[]}} cluster */
+export const troublesOfServices = (cluster) =>
+  JSON.stringify([pausedServices(cluster), (cluster?.services ?? []).flatMap(({ lost_znodes: znodes }) => znodes ?? [])]);
+
+/** Returns the ephemeral znodes that a service lacks, or null.
+ * @param {Service} service */
+const missingOf = (service) => (service.lost_znodes && serviceRuns(service) && areMissing(service.lost_znodes) ? service.lost_znodes : null);
 
 /** Returns true for an exit of a service that no command has caused, and that has a signal or a status other than 0.
  * @param {ServiceEvent} event */
@@ -51,8 +65,10 @@ export function showServices(services, chosen, choose) {
 
   // A long list scrolls, so the title counts the services.
   const crashed = services.filter(({ state }) => state === "crashed").length;
-  const count = `${services.filter(serviceRuns).length} of ${services.length} run${crashed > 0 ? `, ${crashed} crashed` : ""}`;
-  setText(at("service-count"), count, crashed > 0 ? "hint bad" : "hint");
+  const lacking = services.filter(missingOf).length;
+  const failed = [crashed > 0 && `${crashed} crashed`, lacking > 0 && `${lacking} ${lacking > 1 ? "lack" : "lacks"} znodes`].filter(Boolean);
+  const count = [`${services.filter(serviceRuns).length} of ${services.length} run`, ...failed].join(", ");
+  setText(at("service-count"), count, failed.length > 0 ? "hint bad" : "hint");
 
   const names = services.map(({ name }) => name);
   if (names.join() !== [...list.children].map((button) => button.getAttribute("data-service")).join())
@@ -61,8 +77,10 @@ export function showServices(services, chosen, choose) {
   for (const [i, service] of services.entries()) {
     const { name, state, pid } = service;
     const button = list.children[i];
-    const parts = [html("b", {}, name), html("span", { class: SERVICE_COLOURS[state] }, ` ${describeServiceState(service)}`),
-      html("span", { class: "hint" }, pid ? ` pid ${pid}` : "")];
+    const missing = missingOf(service);
+    const text = `${describeServiceState(service)}${missing ? `, but ${describeMissing(missing)}` : ""}`;
+    const parts = [html("b", {}, name), html("span", { class: missing ? "bad" : SERVICE_COLOURS[state], title: missing && text }, ` ${text}`),
+      html("span", { class: "hint" }, pid && !missing ? ` pid ${pid}` : "")];
     if (!parts.every((part, k) => part.isEqualNode(button.children[k] ?? null))) button.replaceChildren(...parts);
     if (button.ariaCurrent !== String(name === chosen)) button.ariaCurrent = String(name === chosen);
   }
@@ -70,10 +88,11 @@ export function showServices(services, chosen, choose) {
 
 const SERVICE_EVENTS_SHOWN = 20; // for each service; the list of incidents has the earlier ones
 
-/** Draws a service of a report with its events, and with the output before its last crash.
+/** Draws a service of a report with its events, the ephemeral znodes that it lacks, and the output before its last crash.
  * @param {string} name
- * @param {(ServiceEvent & {date: Date, incident: number})[]} events */
-function drawRecordedService(name, events) {
+ * @param {(ServiceEvent & {date: Date, incident: number})[]} events
+ * @param {Comparison} [znodes] */
+function drawRecordedService(name, events, znodes) {
   const crash = events.filter(isServiceCrash).at(-1);
   const omitted = events.length - SERVICE_EVENTS_SHOWN;
   const rows = events.slice(-SERVICE_EVENTS_SHOWN).map((event) => html("tr", {},
@@ -82,13 +101,14 @@ function drawRecordedService(name, events) {
     html("td", { class: "number" }, html("a", { href: `#i${event.incident}` }, `incident ${event.incident}`))));
 
   return html("div", { "data-service": name }, html("h3", {}, name),
+    ...(znodes && areMissing(znodes) ? [html("p", { class: "bad" }, `It opened a new session, but ${describeMissing(znodes)}.`), drawChange(znodes.remedy)] : []),
     omitted > 0 ? html("p", { class: "hint" }, `Earlier events: ${omitted}`) : null,
     html("table", { class: "rows" }, ...rows),
     crash?.output ? drawServiceOutput(name, crash.output) : null);
 }
 
 /** Draws the section of a report that lists the events of each service; null if the incidents have none.
- * @param {{incident: number, t: number, at: string, facts: ServiceEvent[]}[]} incidents Oldest first. */
+ * @param {{incident: number, t: number, at: string, facts: ServiceEvent[], lost_znodes?: Comparison[]}[]} incidents Oldest first. */
 export function drawRecordedServices(incidents) {
   const events = incidents.flatMap(({ incident, t, at: began, facts }) => facts.filter(({ fact }) => fact === "service")
     .map((event) => ({ ...event, incident, date: new Date(Date.parse(began) + (event.t - t) / 1000) })));
@@ -96,5 +116,5 @@ export function drawRecordedServices(incidents) {
   if (names.length === 0) return null;
 
   return html("section", { id: "recorded-services", "aria-label": "Services" }, html("h2", {}, "Services"),
-    html("div", {}, ...names.map((name) => drawRecordedService(name, events.filter(({ service }) => service === name)))));
+    html("div", {}, ...names.map((name) => drawRecordedService(name, events.filter(({ service }) => service === name), comparisonOf(name, incidents)))));
 }

@@ -154,8 +154,7 @@ export async function runTool(name, body) {
 export async function askServer(id, command) {
   const answer = await fetch(`server/${id}/${command}`).catch(() => null);
   if (answer?.status !== 200) return null;
-  const text = (await answer.text()).replace(/("session_id" : )(\d+)/g, '$1"$2"');
-  return JSON.parse(command === "dump" ? text.replace(/"(?:[^"\\]|\\.)*"|(-?\d+)/g, (token, number) => (number ? `"${number}"` : token)) : text);
+  return JSON.parse((await answer.text()).replace(/("session_id" : )(\d+)/g, '$1"$2"'));
 }
 
 /** Keeps a key in a set while a <details> is open, so that a redraw can restore it. The event `toggle` alone would come too late for

@@ -123,6 +123,7 @@ static void take_exit(struct service *service, const json_t *report)
         FIELD_SET(more, TRACE_SERVICE, exit, FIELD(report, TRACE_SERVICE, exit));
     record(service, CHANGE_EXITED, FIELD(report, any_event, t), more);
 
+    lost_znodes_take_exit(service);
     service->was_forced = FIELD(report, keeper_line, was_forced);
     service->restarts += restarts && !is_ordered;
     if (restarts)
@@ -272,6 +273,7 @@ struct service *service_add(struct command_client *keeper, const json_t *request
     service->checker_pid = own_pid(service, FIELD(request, keep_request, checker));
     service->reversion = evtimer_new(s->base, on_reversion, service);
     service_sessions_init(service);
+    service_znodes_init(service);
     list_append(&s->services, &service->link);
 
     keeper->take_lines = take_lines;
@@ -302,6 +304,7 @@ void service_remove(struct service *service)
     list_remove(&service->link);
     service_sessions_free(service);
     event_free(service->reversion);
+    service_znodes_free(service);
     json_decref(service->request);
     json_decref(service->events);
     json_decref(service->health_result);
@@ -327,6 +330,7 @@ json_t *service_json(const struct service *service)
                          (restart, FIELD(service->request, keep_request, restart)),
                          (ready, FIELD_OR(service->request, keep_request, ready, NULL)));
     free(log);
+    FIELD_SET(row, status_service, lost_znodes, lost_znodes_json(service));
     if (FIELD(service->request, keep_request, drilled)) FIELD_SET(row, status_service, drilled, true);
     if (FIELD(service->request, keep_request, checker)) FIELD_SET(row, status_service, checker, service->checker_pid);
 

@@ -6,6 +6,7 @@
 #include "launcher/protocol/services.h"
 #include "launcher/supervisor/process/control.h"
 #include "launcher/supervisor/services/kept_sessions.h"
+#include "launcher/supervisor/services/lost_znodes.h"
 
 struct service {
     struct list link; /* first, so that a pointer to it converts to the struct */
@@ -20,6 +21,7 @@ struct service {
     enum service_state state;
     json_t *events; /* since the spawn, except those of earlier processes that a command has ended */
     int64_t restarts;
+    struct service_znodes znodes;
     struct service_sessions sessions;
 
     int64_t serial, answered; /* of the last order, and of the last answer */

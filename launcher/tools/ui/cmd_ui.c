@@ -23,12 +23,12 @@ const struct command cmd_ui = {
     .summary = "Open a live web page of the ensemble, with buttons for faults.",
     .help =
         "Click a server, a link or a service to inject a fault. The bar at the bottom shows the command that a button "
-        "runs. You can edit or copy this command. The Heal button runs `heal`, then `resume` for paused servers "
+        "runs. You can edit or copy it, or paste another one. The Heal button runs `heal`, then `resume` for paused "
+        "servers "
         "and services, and `restart` for servers that are down.\n"
         "\n"
-        "The verdict has a line for each service that has lost a connection. If its session has ended, the page "
-        "compares "
-        "the ephemeral znodes that it has seen before and after the loss. Open the page before the fault.\n"
+        "The verdict has a line for each service that has lost a connection. If a service lacks the ephemeral znodes "
+        "of an expired session 3 s after it has a new session, it stays marked until they are back or it is stopped.\n"
         "\n"
         "The page can replay each incident, such as an election. Press ? to list the keyboard shortcuts. To share "
         "a replay, save the incidents as a file. To open that file at 6.1 ms of incident 2, for example, append "

@@ -186,7 +186,7 @@ static void answer_report(struct ui *ui, struct evhttp_request *req)
 /* Answers with the response of a server's AdminServer. name: server id and command, such as "3/connections". */
 static void answer_server(struct ui *ui, struct evhttp_request *req, const char *name)
 {
-    static const char *const allowed[] = {"connections", "watches_by_path", "dump"};
+    static const char *const allowed[] = {"connections", "watches_by_path"};
     char *rest;
     long id = strtol(name, &rest, 10);
     for (size_t i = 0; *rest == '/' && i < sizeof allowed / sizeof *allowed; i++) {

@@ -133,6 +133,6 @@ module.exports = {
     await page.locator("#incidents .more details").evaluateAll((all) => all.forEach((details) => details.setAttribute("open", "")));
     await page.locator("#incidents .log").first().waitFor({ state: "attached" });
     const [lines, sentences] = await Promise.all([".log li", ".told li"].map((part) => page.locator(`#incidents ${part}`).allTextContents()));
-    return { lines, sentences, commands: await page.locator("#incidents .log code").count(), remedies: await page.locator(".remedy").count() };
+    return { lines, sentences, commands: await page.locator("#incidents .log code").count(), remedies: await page.locator(".remedy").allTextContents() };
   },
 };

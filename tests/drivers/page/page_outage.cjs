@@ -17,9 +17,9 @@ module.exports = {
     };
   },
 
-  /** Returns the text of the verdict of a report. */
+  /** Returns the lines of the verdict of a report. */
   async verdictText(page) {
-    return { text: await page.locator("#verdict").innerText() };
+    return { lines: (await page.locator("#verdict").innerText()).split("\n") };
   },
 
   /** Opens the report in another time zone. Returns its headline, the times and phases of its incidents, and the servers at the beginning of

@@ -14,6 +14,12 @@ module.exports = {
     return { isShown: await page.getByRole("region", { name: "Services" }).isVisible() };
   },
 
+  /** Returns the visible note about what the page cannot tell about services. */
+  async serviceLimit(page) {
+    await page.locator("#service-limit").waitFor();
+    return { text: await page.locator("#service-limit").innerText() };
+  },
+
   /** Presses the buttons of the service `worker` on a small laptop. Returns its output, its buttons in each state, and the strip. */
   async serviceButtons(page) {
     await page.setViewportSize({ width: 1366, height: 680 });

@@ -2,7 +2,6 @@
 const { execFileSync } = require("node:child_process");
 const { unreadable } = require("./unreadable.cjs");
 
-const READINGS = 3; // of the ephemeral znodes before a fault
 const LINE_WITHIN_MS = 60e3; // shorter than the limit of the scene, so that the error can show the card
 
 /** Returns the lines, the remedies and the unreadable parts of the top card. */
@@ -10,10 +9,10 @@ async function cardOf(page) {
   await page.evaluate(() => new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn))));
   return {
     effect: await page.locator("#latest .effect").innerText(),
+    marked: await page.locator("#service-list button:has(.bad)").allTextContents(),
     lines: await page.locator("#latest .clients li").allInnerTexts(),
     remedy: (await page.locator("#latest .remedy").allInnerTexts()).join(),
     hidden: await page.evaluate(unreadable, "#latest .headline, #latest .clients li, #latest .remedy"),
-    hiddenFailures: await page.evaluate(unreadable, "#latest .headline, #latest .clients li.bad, #latest .remedy"),
   };
 }
 
@@ -26,7 +25,6 @@ module.exports = {
     const cards = [];
     for (const [line, ...patterns] of JSON.parse(steps)) {
       const [verb, ...operands] = line.split(" ");
-      if (cards.length === 0 && (await page.locator("#services").isVisible())) for (let i = 0; i < READINGS; i++) await page.waitForResponse(/dump$/);
       if (verb === "reload") {
         await page.reload();
       } else if (verb === "click") {
@@ -43,7 +41,7 @@ module.exports = {
       }
 
       for (const pattern of patterns) {
-        await page.locator("#latest :is(.headline, .effect, .clients li, .remedy), #traffic-now", { hasText: new RegExp(pattern) }).first().waitFor({ timeout: LINE_WITHIN_MS }).catch(async () => {
+        await page.locator("#latest :is(.headline, .effect, .clients li, .remedy), #traffic-now, #service-count, #causes li", { hasText: new RegExp(pattern) }).first().waitFor({ timeout: LINE_WITHIN_MS }).catch(async () => {
           throw new Error(`after ${line}, no line matches ${pattern}: ${await page.locator("#latest").innerText()}`);
         });
       }

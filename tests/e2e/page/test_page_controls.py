@@ -1,7 +1,6 @@
 """Tests the buttons, the keys and the command bar of the page in a browser. The scenes are in page_controls.cjs."""
 import json
 import os
-import os
 import sys
 
 import browser

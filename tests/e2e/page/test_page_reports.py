@@ -119,7 +119,7 @@ class Verdicts(browser.Browser):
         path = os.path.join(self.folder, "report.html")
         self.ok(None, "run", "--traffic", "rate=200", "--report", path, "--", program("pseudo-cluster"), "kill", "leader")
         self.address = "file://" + path
-        self.assertRegex(self.see("verdictText")["text"], "no effect .* client of the test. The clients of --traffic are not part of the test")
+        self.check_recorded("run-with-traffic", [line for line in self.see("verdictText")["lines"] if "SIGKILL" in line])
 
     def test_the_report_of_run_states_an_interrupted_write_once(self):
         program_text = "import os, subprocess, sys, kazoo.client as k; c = k.KazooClient(os.environ['ZOOKEEPER_CONNECT']); c.start(60)\n" \

@@ -42,21 +42,50 @@ class Verdict(browser.Browser):
         healthy, = self.cards(folder, ["click a", "^a " + RESTORED], picture="one-service")
         self.assertEqual((len(healthy["lines"]), healthy["remedy"]), (1, ""))
 
-    def test_a_reloaded_page_and_a_saved_file_name_only_the_session(self) -> None:
+    def lacking(self, folder: str) -> list[str]:
+        """Returns the causes of `why` about the ephemeral znodes of services."""
+        why, = self.objects(folder, "why")
+        self.assertTrue(why["well"])
+        return [cause["text"] for cause in why["causes"] if cause["cause"] == "service-lacks-znodes"]
+
+    def test_a_service_stays_marked_until_it_has_its_znode_again(self) -> None:
         folder = self.page(1)
         self.spawn(folder, "b", "careless")
-        session_only = f"b opened a new session {AFTER}$"
-        live, reloaded = self.cards(folder, ["expire service:b", "/b is missing"], ["reload", session_only])
-        self.assertEqual((bool(live["remedy"]), reloaded["remedy"]), (True, ""))
+        self.ok(folder, "expire", "service:b")  # no page is open
+        missing = "b opened a new session, but /b is missing$"
+        cards = self.cards(folder, ["look", "^" + missing, "1 lacks znodes", "^Service " + missing], ["reload", "^" + missing],
+                           ["drop-clients all", "kept its session, but /b is missing"], ["expire service:b", "^" + missing], ["press Heal"])
+        self.check_recorded("marked-service", [row for card in cards for row in card["marked"]])
+        self.assertEqual([bool(card["remedy"]) for card in cards[:-1]], [True] * 4)
+        self.assertEqual(self.lacking(folder), ["service " + missing[:-1]])
 
-        path = os.path.join(self.folder, "incidents.html")
+        path, live = os.path.join(self.folder, "incidents.html"), self.address
         self.ok(folder, "timeline", "--html", path)
-        for address in [self.address, "file://" + path]:
-            self.address = address
-            seen = self.see("allEvents")
-            connections = [line.partition(" ms")[2] for line in seen["lines"] if "service b" in line and "zoo1" in line]
-            self.check_recorded("without-znodes", [*connections, *(text for text in seen["sentences"] if "service b" in text)])
-            self.assertEqual(seen["remedies"], 0)
+        self.address = "file://" + path
+        seen = self.see("allEvents")
+        self.check_recorded("saved-znodes", [*(text for text in seen["sentences"] if "service b" in text), *seen["remedies"]])
+
+        self.address = live
+        restarted, = self.cards(folder, ["restart service:b", "^service b restarted", "^1 of 1 run$"])
+        self.assertEqual((restarted["marked"], restarted["remedy"], self.lacking(folder)), ([], "", []))
+
+    def test_the_page_states_that_it_cannot_compare_the_znodes_of_apache(self) -> None:
+        self.need_apache()
+        folder = self.cluster()
+        self.ok(folder, "up", "1", "--engine", "apache")
+        self.open(folder)
+        self.spawn(folder, "b", "careless")
+        self.check_recorded("apache-znodes", [self.see("serviceLimit")["text"]])
+
+    def test_a_lock_is_not_missing(self) -> None:
+        folder = self.page(1)
+        self.spawn(folder, "a", "locking", "/lock")
+        zk = self.kazoo(self.status(folder)["connect"])
+        wait_for("several releases of the lock", lambda: zk.exists("/").cversion > 8)
+        self.ok(folder, "expire", "service:a")
+        wait_for("the result", lambda: self.status(folder)["services"][0]["lost_znodes"]["state"] != "pending")
+        card, = self.cards(folder, ["look", f"^a opened a new session {AFTER}$"])
+        self.assertEqual((card["marked"], card["remedy"], self.lacking(folder)), ([], "", []))
 
     def test_a_service_that_does_not_reconnect_gets_advice_unless_it_cannot(self) -> None:
         folder = self.page(1)
@@ -91,8 +120,19 @@ class Verdict(browser.Browser):
         self.open(folder)
         self.spawn(folder, "a", "careless")
         self.ok(folder, "spawn", "b", "--", sys.executable, "-B", sample_service.__file__, "b", "give-up")
-        self.ok(folder, "isolate", "leader")
-        card, = self.cards(folder, ["expire --all", "^a .*/a is missing", "^b has not reconnected", "What to change"], picture="six-servers")
+        self.spawn(folder, "c", "careful")
+        _, card = self.cards(folder, ["expire service:a", "^a .*/a is missing"],
+                             ["isolate leader", "isolated", "^a kept .*/a is missing", "^b ", "^c reconnected", "What to change"], picture="six-servers")
+        self.assertEqual(card["hidden"], [])
+
+    def test_ten_failed_services_and_the_remedy_are_readable_beside_an_election(self) -> None:
+        folder = self.cluster()
+        self.ok(folder, "up", "5", "--observers", "1")
+        self.open(folder)
+        for number in range(10):
+            self.spawn(folder, f"worker-{number}", "careless")
+        _, card = self.cards(folder, ["expire --all", "10 lack znodes"],
+                             ["kill leader", *(f"^worker-{number} kept .* missing$" for number in range(10))], picture="six-servers-ten-services")
         self.assertEqual(card["hidden"], [])
 
     def test_a_former_leader_that_answers_old_attempts_affects_no_client(self) -> None:

@@ -32,7 +32,7 @@ class OutageReport(browser.Browser):
 
     def test_a_report_without_an_outage_has_the_conclusions_of_the_text(self) -> None:
         self.report("disk-slow")
-        self.assertRegex(self.see("verdictText")["text"], r"(?s)^The logs show no loss of the leader.*slow disk.*no expired session")
+        self.check_recorded("no-outage", [line for line in self.see("verdictText")["lines"] if line.startswith("The logs")])
 
     def test_the_report_has_a_timeline_for_each_log_and_a_click_shows_the_lines(self):
         path = os.path.join(self.folder, "report.html")

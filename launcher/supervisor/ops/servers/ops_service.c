@@ -260,6 +260,7 @@ static bool listing_done(struct op *o)
                        (can_check, service_can_check(service)), (was_forced, service->was_forced));
         FIELDS_SET(row, status_service, (had_unknown, service->sessions.has_unknown),
                    (final_reset_us, service->is_shared ? 0 : service->final_reset_us));
+        FIELD_SET(row, status_service, znode_history, lost_znodes_history(service));
         json_array_append_new(all, row);
         if (is_final(o) && !service->keeper) service_remove(service);
     }
