@@ -23,6 +23,7 @@ struct scenario_test {
     int64_t took_us;
     const char *details; /* JUnit only: lines that follow the reason of a failure; or NULL */
     const char *skipped; /* why a test that has not failed shows nothing; or NULL */
+    const char *notes;   /* lines that follow the test, as comments in TAP and as its output in JUnit; or NULL */
 };
 
 /* Adds a test to the file in $PSEUDO_CLUSTER_REPORT; does nothing if this variable is not set. Called by `assert`. */

@@ -10,6 +10,7 @@
 #include "base/xalloc.h"
 #include "launcher/system/secrets.h"
 #include "launcher/testing/scenario/scenario.h"
+#include "os/files/text.h"
 
 /* Returns a copy that is valid in both formats, which the caller frees. Escapes control characters, invalid UTF-8, and
  * the two characters that XML does not allow. Newlines and tabs are kept. */
@@ -69,6 +70,14 @@ static void put_yaml(struct bytes *b, const char *text)
     put_escaped(b, text, escapes, sizeof escapes / sizeof *escapes);
 }
 
+static void put_comments(struct bytes *b, const char *lines)
+{
+    char *all = plain(lines);
+    for (struct slice rest = slice_str(all), line; text_line(&rest, &line);)
+        bytes_printf(b, "# %.*s\n", SLICE_ARG(line));
+    free(all);
+}
+
 void scenario_tap(struct bytes *b, const struct scenario_test *tests, size_t n)
 {
     /* Perl's `prove` before 3.48 rejects version 14, and readers of 14 accept 13. */
@@ -82,12 +91,15 @@ void scenario_tap(struct bytes *b, const struct scenario_test *tests, size_t n)
             put_description(b, t->skipped);
         }
         bytes_printf(b, "\n");
-        if (t->passed) continue;
-        char *why = reason(t);
-        bytes_printf(b, "  ---\n  message: \"");
-        put_yaml(b, why);
-        bytes_printf(b, "\"\n  severity: fail\n  ...\n");
-        free(why);
+
+        if (!t->passed) {
+            char *why = reason(t);
+            bytes_printf(b, "  ---\n  message: \"");
+            put_yaml(b, why);
+            bytes_printf(b, "\"\n  severity: fail\n  ...\n");
+            free(why);
+        }
+        if (t->notes) put_comments(b, t->notes);
     }
 }
 
@@ -129,26 +141,10 @@ static size_t *count_names(const struct scenario_test *tests, size_t n)
     return nth;
 }
 
-static void put_case(struct bytes *b, const char *suite, const struct scenario_test *t, size_t nth)
+static void put_failure(struct bytes *b, const struct scenario_test *t)
 {
-    bytes_printf(b, "    <testcase classname=\"");
-    put_xml(b, suite);
-    bytes_printf(b, "\" name=\"");
-    put_xml(b, t->name);
-    if (nth > 1) bytes_printf(b, " (%zu)", nth);
-    bytes_printf(b, "\" time=\"%.3f\"", (double)t->took_us / 1e6);
-    if (t->skipped) {
-        bytes_printf(b, ">\n      <skipped message=\"");
-        put_xml(b, t->skipped);
-        bytes_printf(b, "\"/>\n    </testcase>\n");
-        return;
-    }
-    if (t->passed) {
-        bytes_printf(b, "/>\n");
-        return;
-    }
     char *why = reason(t);
-    bytes_printf(b, ">\n      <failure type=\"assertion\" message=\"");
+    bytes_printf(b, "      <failure type=\"assertion\" message=\"");
     put_xml(b, why);
     bytes_printf(b, "\">");
     put_xml(b, t->name);
@@ -158,8 +154,37 @@ static void put_case(struct bytes *b, const char *suite, const struct scenario_t
         bytes_printf(b, "&#10;");
         put_xml(b, t->details);
     }
-    bytes_printf(b, "</failure>\n    </testcase>\n");
+    bytes_printf(b, "</failure>\n");
     free(why);
+}
+
+static void put_case(struct bytes *b, const char *suite, const struct scenario_test *t, size_t nth)
+{
+    bytes_printf(b, "    <testcase classname=\"");
+    put_xml(b, suite);
+    bytes_printf(b, "\" name=\"");
+    put_xml(b, t->name);
+    if (nth > 1) bytes_printf(b, " (%zu)", nth);
+    bytes_printf(b, "\" time=\"%.3f\"", (double)t->took_us / 1e6);
+    if (t->passed && !t->skipped && !t->notes) {
+        bytes_printf(b, "/>\n");
+        return;
+    }
+
+    bytes_printf(b, ">\n");
+    if (t->skipped) {
+        bytes_printf(b, "      <skipped message=\"");
+        put_xml(b, t->skipped);
+        bytes_printf(b, "\"/>\n");
+    } else if (!t->passed) {
+        put_failure(b, t);
+    }
+    if (t->notes) {
+        bytes_printf(b, "      <system-out>");
+        put_xml(b, t->notes);
+        bytes_printf(b, "</system-out>\n");
+    }
+    bytes_printf(b, "    </testcase>\n");
 }
 
 void scenario_junit(struct bytes *b, const char *name, const char *engine, int64_t took_us,
