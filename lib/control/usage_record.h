@@ -77,6 +77,8 @@ enum usage_flag {
      * USAGE_SHORTENED, because the conditions treat watches like requests. */
     USAGE_ON_PERSISTENT = 2,
 
+    USAGE_WITHOUT_DATA = USAGE_ON_PERSISTENT, /* USAGE_EPHEMERAL; neither flag changes the order of a list */
+
     USAGE_LOCAL = 32, /* USAGE_SESSION: it exists only on this server */
 
     /* For USAGE_EPHEMERAL: the result of znode_sequence(). An item from a four-letter word has neither flag. */

@@ -327,8 +327,9 @@ static void put_ephemeral(void *report, const struct znode *n)
     znode_path(n, &r->path);
 
     bool is_sequential = znode_sequence(bytes_slice(&r->path), znode_cversion(n->parent)) != NO_SEQUENCE;
-    const struct usage_record record = {USAGE_EPHEMERAL, is_sequential ? USAGE_SEQUENTIAL : USAGE_NOT_SEQUENTIAL,
-                                        .session = znode_owner(n)};
+    struct usage_record record = {USAGE_EPHEMERAL, is_sequential ? USAGE_SEQUENTIAL : USAGE_NOT_SEQUENTIAL,
+                                  .session = znode_owner(n)};
+    if (znode_data_size(n) == 0) record.flags |= USAGE_WITHOUT_DATA;
     usage_record_put(&r->records, record, bytes_slice(&r->path));
 }
 
