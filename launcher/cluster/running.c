@@ -94,8 +94,9 @@ static bool is_held(const char *dir, const char *inside)
 char *running_create_beside(const char *folder)
 {
     char *parent = xasprintf("%s" BESIDE_SUFFIX, folder), *path = xasprintf("%s/XXXXXX", parent);
-    bool exists = mkdir(parent, 0700) == 0 && chmod(parent, 0711) == 0;
-    exists = exists && mkdtemp(path) && chmod(path, 0711) == 0;
+    mode_t mode = geteuid() == 0 ? 0711 : 0700; /* only root can become another user */
+    bool exists = mkdir(parent, 0700) == 0 && chmod(parent, mode) == 0;
+    exists = exists && mkdtemp(path) && chmod(path, mode) == 0;
     free(parent);
     if (!exists) free(path);
     return exists ? path : NULL;

@@ -6,7 +6,7 @@ usage: drill_service.py [DEFECT]
   watches-once     does not set its watch again
   stale-master     keeps writing after it has lost the lock
   dead-thread      its writer stops at the first error
-  leaks            opens a further client after a lost connection
+  leaks            opens a further client after each expiry
   hangs            waits for a reply in its listener
   one-host         uses only the first server
   impatient        exits if its first connection takes a second
@@ -20,6 +20,7 @@ usage: drill_service.py [DEFECT]
   keeps-job        like jobs, but it does not repeat the delete
   disowns-job      like jobs, but after a lost reply it takes its own znode for that of another instance
   jobs             no defect: it claims /job for each job, instead of competing for the lock
+  opens-once       no defect: it opens a further client after its first expiry
   many-kinds       no defect: it reads 18 znodes regularly
   observes         no defect: it watches several znodes, and appends their events to the file `events`
   lazy-cache       no defect: it would read the changed /config only on demand
@@ -173,7 +174,8 @@ def main():
     while True:
         due.clear()
         try:
-            if DEFECT == "leaks" and not is_first and not spare:
+            if expired.is_set() and (DEFECT == "leaks" or (DEFECT == "opens-once" and not spare)):
+                expired.clear()
                 spare.append(connect())
             if is_first or DEFECT != "watches-once":
                 zk.exists("/config", None if changed.is_set() and DEFECT == "one-shot" else watch)

@@ -16,10 +16,14 @@ usage: drill_work.py KIND
   exits-checked    exits once, 2 s after the file `checks` has got its second line. It adopts an existing /worker
   warms-up         creates znodes at its start. It later writes /offset regularly, and exits if a reply is lost
   leaves-checked   creates the file `served` when `checks` has got its second line. After an election, it first deletes its znode
-  polls            sets a watch on /config/1 and /config/2 once, and then reads the first one every 3 s
-  polls-another    polls /shards/1. It reads /shards/2 without a watch after its first event, and polls only its existence
+  polls            sets a watch on /config/1 and /config/2 once, and then checks every 3 s that the first one exists
+  polls-another    polls /shards/1. It reads /shards/2 without a watch after its first event, and polls only its children
   follows-jobs     changes the children of /jobs often, and does not repeat a lost read of them
-  follows-log      watches the children of four logs and of /members. A change creates the file `broken` for a log, and `changed` for /members
+  follows-log      watches the children of /log, which has an entry, and of the empty /queue. Each event creates the file `changed`
+  noisy            prints a stack trace, and watches /config/1 and /config/2. After a reconnect, it watches only the first one
+  forgets-address  registers with its address in its first session, and without data in the second one
+  leader           competes for /leader. Its owner appends its term to the file `terms` until the connection is lost
+  stale-leader     does the same until the client reports the expiry
   counter          answers each HTTP request at $PORT with the next number of a counter
   repeats-numbers  does the same, but resets the counter when its session has expired"""
 import contextlib
@@ -31,14 +35,15 @@ import socketserver
 import sys
 import threading
 import time
+import traceback
 
 from kazoo.client import KazooClient, KazooState
 from kazoo.exceptions import KazooException
-from kazoo.security import make_acl, make_digest_acl
+from kazoo.security import make_digest_acl
 
 
 def connect(**more):
-    zk = KazooClient(os.environ["ZOOKEEPER_CONNECT"], timeout=4, connection_retry={"max_tries": -1, "max_delay": 0.5}, command_retry={"max_tries": -1}, **more)
+    zk = KazooClient(os.environ["ZOOKEEPER_CONNECT"], timeout=float(os.environ.get("TIMEOUT", "4")), connection_retry={"max_tries": -1, "max_delay": 0.5}, command_retry={"max_tries": -1}, **more)
     zk.start(3600)
     return zk
 
@@ -185,7 +190,7 @@ def polls():
     for path in ("/config/1", "/config/2"):
         zk.ensure_path(path)
         zk.exists(path, print)
-    repeat(lambda: zk.get("/config/1"), threading.Event(), pause=3)
+    repeat(lambda: zk.exists("/config/1"), threading.Event(), pause=3)
 
 
 def polls_another():
@@ -193,7 +198,7 @@ def polls_another():
     zk.ensure_path("/shards/1")
     zk.ensure_path("/shards/2")
     zk.get("/shards/2", lambda event: zk.get("/shards/2"))
-    repeat(lambda: (zk.get("/shards/1"), zk.exists("/shards/2")), threading.Event())
+    repeat(lambda: (zk.get("/shards/1"), zk.get_children("/shards/2")), threading.Event())
 
 
 def follows_jobs():
@@ -214,26 +219,60 @@ def follows_jobs():
 
 
 def follows_log():
-    zk = connect(auth_data=[("digest", "app:pw")])
-    private = make_digest_acl("app", "pw", all=True)
+    zk = connect()
     zk.create("/log/entry-", sequence=True, makepath=True)
-    zk.create("/private")
-    zk.create("/private/entry-", sequence=True, acl=[private])
-    zk.create("/unlisted", acl=[private, make_acl("world", "anyone", create=True, delete=True)])
-    zk.create("/unlisted/entry-", sequence=True)
-    for number in range(21):
-        zk.create("/mixed/entry-", sequence=True, ephemeral=number != 10, makepath=True)
-    zk.create("/members/m-", sequence=True, ephemeral=True, makepath=True)
+    zk.create("/queue")
 
-    def follow(path, file):
+    def follow(path):
         def on_event(event):
             if event.type == "CHILD":
-                pathlib.Path(os.environ["TMPDIR"], file).touch()
+                pathlib.Path(os.environ["TMPDIR"], "changed").touch()
             zk.retry(zk.get_children, path, on_event)
         zk.get_children(path, on_event)
-    for log in ("/log", "/private", "/unlisted", "/mixed"):
-        follow(log, "broken")
-    follow("/members", "changed")
+    follow("/log")
+    follow("/queue")
+
+
+def noisy() -> None:
+    try:
+        raise LookupError("eth0")
+    except LookupError:
+        traceback.print_exc()
+
+    zk = connect()
+    for path in ("/config/1", "/config/2"):
+        zk.exists(path, print)
+    zk.add_listener(lambda state: threading.Thread(target=zk.retry, args=[zk.exists, "/config/1", print]).start() if state == KazooState.CONNECTED else None)
+
+
+def forgets_address() -> None:
+    zk = connect()
+    zk.create("/worker", b"10.0.0.7", ephemeral=True)
+    expiry_of(zk).wait()
+    register(zk)
+
+
+def leader(ending: tuple[str, ...] = (KazooState.SUSPENDED, KazooState.LOST)) -> None:
+    zk, ended = connect(), threading.Event()
+    zk.add_listener(lambda state: ended.set() if state in ending else None)
+
+    def compete() -> None:
+        ended.clear()
+        stat = zk.exists("/leader")
+        if not stat:
+            zk.create("/leader", ephemeral=True)
+        elif stat.ephemeralOwner == (zk.client_id or [0])[0]:
+            lead(stat.czxid)
+
+    def lead(term: int) -> None:
+        with pathlib.Path(os.environ["PSEUDO_CLUSTER_SHARED"], "terms").open("a", buffering=1) as terms:
+            while not ended.wait(0.1):
+                terms.write(f"{term}\n")
+    repeat(compete, threading.Event())
+
+
+def stale_leader() -> None:
+    leader(ending=(KazooState.LOST,))
 
 
 def counter(zk=None):

@@ -449,6 +449,17 @@ static void readiness_free(struct readiness *r)
     free(r->unmet);
 }
 
+/* Returns true if a service whose own wait is over has exited, although it must keep running. */
+static bool has_left(struct readiness *r)
+{
+    if (!r->wait->must_keep_running) return false;
+
+    read_service(r);
+    enum service_state state = r->service ? service_state_of(r->service) : SERVICE_RUNNING;
+    bool is_accepted = state == SERVICE_EXITED && FIELD(r->service, status_service, lazy);
+    return !service_state_is_alive(state) && !is_accepted;
+}
+
 void services_await_ready(struct cluster_handle *ensemble, const struct ready_wait *waits, size_t n, json_t *end)
 {
     struct readiness *all = xcalloc(n, sizeof *all);
@@ -464,6 +475,7 @@ void services_await_ready(struct cluster_handle *ensemble, const struct ready_wa
     for (size_t n_left = n; n_left > 0;) {
         int64_t began_us = clock_us();
         for (struct readiness *r = all; r < all + n && n_left > 0; r++) {
+            if (r->is_reported && has_left(r)) n_left = 0;
             if (r->is_reported) continue;
             if (!r->is_over) readiness_poll(r);
             if (!r->is_over) continue;

@@ -30,6 +30,7 @@ struct ready_wait {
     int64_t until_us;
     bool has_default_limit; /* it grows by the session timeout of an earlier process whose znode delays --ready */
     bool stops_at_timeout;
+    bool must_keep_running; /* an exit ends all waits, unless --lazy accepts it. The caller reports a late one */
 };
 
 /* Waits for the session or the condition, and then for the check. Prints a warning if the service has exited without a

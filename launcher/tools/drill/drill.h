@@ -65,6 +65,14 @@ struct drill_private_line {
     bool replaces_plan;  /* that routine is more complete than the first one */
     bool is_idle;        /* the lane waits for a struct lane_order */
     const char *keeps;   /* a folder that --keep keeps */
+
+    json_t *untried;         /* the name of a fault -> why it is not tried, if no line of a result has that reason */
+    const char *withdrawn;   /* a trial that gets no line, because its request has not come again */
+    bool has_survived_reset; /* `reply-lost` has lost no reply, and the service has survived the reset instead */
+    const char *note;        /* with `topic`, an enum drill_topic of drill_notes.h */
+    int64_t topic;
+    bool has_load_succeeded;
+
     const char *problem; /* why the lane has stopped, with `exit`; "" if it has printed the reason */
     int64_t exit;
 };
@@ -72,6 +80,7 @@ struct drill_private_line {
 /* The last line. */
 struct drill_end_line {
     int64_t faults, survived, failed, omitted;
+    json_t *notes;
 };
 
 #endif

@@ -234,6 +234,7 @@ static void lose_kind(struct strike *s)
     int64_t session = lose(&(struct loss){s, REQUEST_WITHIN_US, kind, .is_reply = loses_reply});
     if (!session) {
         s->omitted = xasprintf("no such request has %s within 8 s", loses_reply ? "succeeded" : "come");
+        s->lacks_request = true;
         return;
     }
 
@@ -246,10 +247,16 @@ static void lose_kind(struct strike *s)
                          loses_reply ? "instead of the reply to a successful" : "before the server executed", kind);
 }
 
+const char *drill_fault_explain_idleness(const struct drill_fault *fault, const struct drill_options *o)
+{
+    if (fault->aims == AIMS_AT_WRITE)
+        return o->load ? "the service repeats no write, even with --load" : "the service repeats no write; use --load";
+    return o->load ? "the service repeats no request, even with --load" : "the service repeats no request; use --load";
+}
+
 static const char *lacks_kind(const struct sampler *o)
 {
-    (void)o;
-    return "the routine has no kind of request twice";
+    return drill_fault_explain_idleness(drill_trial_named("request-lost").fault, o->testbed->options);
 }
 
 static void lose_reply(struct strike *s)
@@ -273,6 +280,7 @@ static void lose_reply(struct strike *s)
     }
 
     testbed_run(s->testbed, "drop-clients all");
+    s->has_only_reset = true;
     s->story = xstrdup("No regular write could lose its reply, so the connections were reset.");
 }
 
@@ -298,20 +306,19 @@ static const char *lacks_watch(const struct sampler *o)
     struct usage_list watches = watches_to_fire(o, NULL);
     bool has_watch = watches.n > 0;
     usage_list_free(&watches);
-    return has_watch ? NULL : "the service has no watch that a write can fire without harm";
+    if (has_watch) return NULL;
+    return watches_are_limited(o) ? "the service uses too many paths"
+                                  : "the service has no watch that a write can fire without harm";
 }
 
 static void fire_watches(struct loss *l)
 {
     struct strike *s = l->strike;
     s->n_spared = watches_trigger(s->testbed, &s->fired);
-    bool has_child = false;
-    usage_each(watch, &s->fired) has_child |= watch->type == WATCH_KIND_CHILD;
-    const char *gap = has_child ? " Each write for a watch on children used up a sequence number." : "";
     if (s->fired.n == 0)
-        s->omitted = xstrdup("the watched znodes refuse a write, or a write would use up a sequence number");
+        s->omitted = xstrdup("the watched znodes refuse a write");
     else
-        s->story = xasprintf("Writes that changed no data fired %zu of the watches.%s", s->fired.n, gap);
+        s->story = xasprintf("Writes that changed no data fired %zu of the watches.", s->fired.n);
 }
 
 static void change_znodes(struct strike *s)
@@ -593,12 +600,12 @@ const struct drill_fault drill_faults[DRILL_FAULTS] = {
     {"znode-changes", "znode changes", "watches on persistent znodes fire, although no data change", STRIKES_SERVERS,
      change_znodes,
      .remedy = "A watch fires only once, and the data can be the same. Set it again with the read after each event.",
-     .find_obstacle = lacks_watch},
+     .find_obstacle = lacks_watch, .fires_watches = true},
     {"read-lost", "read lost", "a watch fires and the next read is lost, once for each watched path", STRIKES_SERVERS,
      lose_read,
      .remedy = "A watch that has fired is not restored by a reconnect. Repeat the read that sets it again until that "
                "read succeeds.",
-     .aims = AIMS_AT_WATCH, .find_obstacle = lacks_watch},
+     .aims = AIMS_AT_WATCH, .find_obstacle = lacks_watch, .fires_watches = true},
 };
 
 /* Returns the instance that leads, or else the first one with a session. Returns 0 if --skip spares all. */
@@ -618,16 +625,27 @@ static int choose_instance(const struct strike *s)
     return best;
 }
 
+/* Returns why the options or the servers prevent each trial of a fault, or NULL. */
+static const char *find_lack(const struct drill_fault *fault, const struct sampler *s)
+{
+    if (fault->needs_hostnames && !s->testbed->options->ensemble.topology.hostnames) return "--hostnames is required";
+    if (!fault->find_obstacle) return NULL;
+
+    if (s->has_other_servers) return "only zkserver reports and loses single requests";
+    return s->lacks_requests ? "the servers cannot count all requests" : NULL;
+}
+
+const char *drill_fault_find_obstacle(const struct drill_fault *fault, const struct sampler *s)
+{
+    const char *lack = find_lack(fault, s);
+    return lack || !fault->find_obstacle ? lack : fault->find_obstacle(s);
+}
+
 static const char *find_obstacle(const struct strike *s)
 {
     const struct drill_fault *fault = s->trial->fault;
     if (fault->strikes != STRIKES_SERVERS && !s->instance) return "--skip spares each instance";
-    if (fault->needs_hostnames && !s->testbed->options->ensemble.topology.hostnames) return "it needs --hostnames";
-    if (!fault->find_obstacle) return NULL;
-
-    if (s->sampler->has_other_servers) return "only zkserver reports and loses single requests";
-    if (s->sampler->lacks_requests) return "the servers cannot count all requests";
-    return *s->trial->aim ? NULL : fault->find_obstacle(s->sampler);
+    return *s->trial->aim ? find_lack(fault, s->sampler) : drill_fault_find_obstacle(fault, s->sampler);
 }
 
 void drill_fault_inject(struct strike *s)

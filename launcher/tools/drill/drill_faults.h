@@ -27,6 +27,8 @@ struct strike {
     bool has_killed;         /* the instance had no chance to close its sessions */
     char *story;             /* a sentence about what has happened, or NULL if nothing has; the caller frees it */
     char *omitted;           /* why the fault was not tried completely, or NULL; the caller frees it */
+    bool lacks_request;      /* it was omitted, because its request has not come */
+    bool has_only_reset;     /* no reply could be lost, so the connections were reset */
     struct usage_list fired; /* the watches that have fired and must return; the caller frees it */
     size_t n_spared;         /* the watches that the fault has selected, but could not fire */
 };
@@ -58,12 +60,18 @@ struct drill_fault {
      * the servers' counts of requests. */
     const char *(*find_obstacle)(const struct sampler *s);
     const char *needs_survived; /* the name of a fault whose failure would only be repeated, or NULL */
+    bool fires_watches;
     bool needs_hostnames;
     bool needs_real_timeout; /* the short tick must not shorten a session */
     bool doubles_within;
 };
 
 extern const struct drill_fault drill_faults[DRILL_FAULTS];
+
+/* Returns why the last look shows no occasion for a fault without an aim, or NULL. */
+const char *drill_fault_find_obstacle(const struct drill_fault *fault, const struct sampler *s);
+/* Returns why no request or reply of this fault can be lost, if the service repeats none. It names the option. */
+const char *drill_fault_explain_idleness(const struct drill_fault *fault, const struct drill_options *o);
 
 /* Chooses the instance, and injects the fault of s->trial. */
 void drill_fault_inject(struct strike *s);

@@ -23,6 +23,8 @@ enum {
 };
 
 #define NOT_TRIED "the drill stopped before this fault had a result"
+/* The result of a trial until drill_output_end() removes it from the plan. */
+#define WITHDRAWN "withdrawn"
 
 static bool has_result(const json_t *line, const char *result)
 {
@@ -57,18 +59,21 @@ static void print_text(const struct drill_output *o, struct bytes *text)
 
 /* --- while the drill runs --- */
 
+static void put_notes(struct bytes *b, const json_t *notes)
+{
+    for (size_t i = 0; i < json_array_size(notes); i++) {
+        char *text = xasprintf("note: %s", json_string_value(json_array_get(notes, i)));
+        put_wrapped(b, text, 0, 2);
+        free(text);
+    }
+}
+
 static void put_routine(struct bytes *b, const json_t *routine)
 {
     char *text = xasprintf("routine: %s", FIELD(routine, drill_routine_line, routine));
     put_wrapped(b, text, 0, 2);
     free(text);
-
-    const json_t *notes = FIELD(routine, drill_routine_line, notes);
-    for (size_t i = 0; i < json_array_size(notes); i++) {
-        text = xasprintf("note: %s", json_string_value(json_array_get(notes, i)));
-        put_wrapped(b, text, 0, 2);
-        free(text);
-    }
+    put_notes(b, FIELD(routine, drill_routine_line, notes));
 }
 
 static void put_row(struct bytes *b, const json_t *result)
@@ -131,8 +136,10 @@ void drill_output_plan(struct drill_output *o, const json_t *plan, size_t n_begu
 void drill_output_extend(struct drill_output *o)
 {
     const struct drill_fault *fault = drill_trial_named("reply-lost").fault;
-    for (size_t i = 0; i < o->n; i++)
-        if (drill_trial_named(name_at(o, i)).fault == fault && !has_result(o->results[i], DRILL_OMITTED)) return;
+    for (size_t i = 0; i < o->n; i++) {
+        bool is_untried = has_result(o->results[i], DRILL_OMITTED) || has_result(o->results[i], WITHDRAWN);
+        if (drill_trial_named(name_at(o, i)).fault == fault && !is_untried) return;
+    }
     if (!drill_plan_is_whole(o->options, fault)) return;
 
     json_t *plan = json_pack("[o]", OBJECT(planned_trial, (trial, fault->name)));
@@ -156,6 +163,15 @@ bool drill_output_omit(struct drill_output *o, size_t index)
     json_decref(line);
     free(why);
     return true;
+}
+
+void drill_output_withdraw(struct drill_output *o, const char *trial)
+{
+    size_t index = index_of(o, trial);
+    if (index == o->n) return;
+
+    const char *why = drill_fault_explain_idleness(drill_trial_named(trial).fault, o->options);
+    o->results[index] = OBJECT(drill_result_line, (result, WITHDRAWN), (summary, why));
 }
 
 void drill_output_take(struct drill_output *o, json_t *line)
@@ -256,6 +272,47 @@ static void put_failures(struct bytes *b, const struct drill_output *o)
     }
 }
 
+/* Returns why no trial of a fault was tried. Returns NULL if one was, or if the options do not select the fault. */
+static const char *explain_untried(const struct drill_output *o, const struct drill_fault *fault)
+{
+    const char *why = json_string_value(json_object_get(o->untried, fault->name));
+    if (fault->aims == AIMS_AT_WRITE && o->has_survived_reset) why = drill_fault_explain_idleness(fault, o->options);
+    for (size_t i = 0; i < o->n; i++) {
+        if (drill_trial_named(name_at(o, i)).fault != fault) continue;
+        if (!has_result(o->results[i], DRILL_OMITTED) && !has_result(o->results[i], WITHDRAWN)) return NULL;
+        if (!why) why = FIELD(o->results[i], drill_result_line, summary);
+    }
+    return why;
+}
+
+/* Returns the array of the notes, a new reference. */
+static json_t *make_notes(struct drill_output *o)
+{
+    /* After an early stop, the sum has the number of the remaining faults. */
+    json_t *reasons = json_object();
+    for (const struct drill_fault *f = drill_faults; f < drill_faults + DRILL_FAULTS && !o->problem; f++) {
+        const char *why = explain_untried(o, f);
+        if (why) json_object_set_new(reasons, f->name, json_string_nocheck(why));
+    }
+    drill_notes_set_untried(&o->notes, reasons);
+    json_decref(reasons);
+    return drill_notes_end(&o->notes);
+}
+
+static void remove_withdrawn(struct drill_output *o)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < o->n; i++) {
+        if (has_result(o->results[i], WITHDRAWN)) {
+            json_decref(o->results[i]);
+            json_array_remove(o->plan, kept);
+        } else {
+            o->results[kept++] = o->results[i];
+        }
+    }
+    o->n = kept;
+}
+
 static struct drill_end_line count_results(const struct drill_output *o)
 {
     struct drill_end_line counts = {.faults = (int64_t)o->n};
@@ -267,13 +324,15 @@ static struct drill_end_line count_results(const struct drill_output *o)
     return counts;
 }
 
-/* Returns "6 of 10 faults survived", which the caller frees. */
+/* Returns "6 of 10 faults survived", which the caller frees. It counts only the faults that were tried. */
 static char *sum_text(const struct drill_end_line *counts, const char *idle)
 {
     struct bytes b = {0};
-    int64_t untried = counts->faults - counts->survived - counts->failed - counts->omitted;
-    bytes_printf(&b, "%" PRId64 " of %" PRId64 " fault%s survived", counts->survived, counts->faults,
-                 plural(counts->faults));
+    int64_t tried = counts->survived + counts->failed, untried = counts->faults - tried - counts->omitted;
+    if (tried)
+        bytes_printf(&b, "%" PRId64 " of %" PRId64 " fault%s survived", counts->survived, tried, plural(tried));
+    else
+        bytes_printf(&b, "no fault was tried");
     if (counts->omitted) bytes_printf(&b, ", %" PRId64 " omitted", counts->omitted);
     if (untried) bytes_printf(&b, ", %" PRId64 " not tried", untried);
     if (*idle) bytes_printf(&b, ", but %s", idle);
@@ -288,7 +347,7 @@ static void note_report(struct drill_output *o, char *why)
 }
 
 /* Writes TAP and JUnit XML. A problem is a further test, so that no reader takes the rest for a success. */
-static void write_tests(struct drill_output *o)
+static void write_tests(struct drill_output *o, const json_t *notes)
 {
     struct scenario_test *tests = xcalloc(o->n + 1, sizeof *tests);
     struct bytes *details = xcalloc(o->n + 1, sizeof *details);
@@ -310,10 +369,16 @@ static void write_tests(struct drill_output *o)
     if (o->problem)
         tests[n++] = (struct scenario_test){.name = "drill", .why = *o->problem ? o->problem : "no ensemble started"};
 
+    struct bytes lines = {0};
+    for (size_t i = 0; i < json_array_size(notes); i++)
+        bytes_printf(&lines, "note: %s\n", json_string_value(json_array_get(notes, i)));
+    if (lines.len > 0 && n > 0) tests[n - 1].notes = bytes_text(&lines);
+
     int64_t took_us = clock_us() - o->options->globals->started_us;
     note_report(o, report_write_tests(&o->options->reports, &o->options->again, "drill", o->options->ensemble.engine,
                                       took_us, tests, n));
     for (size_t i = 0; i < o->n; i++) bytes_free(&details[i]);
+    bytes_free(&lines);
     free(details);
     free(tests);
 }
@@ -344,7 +409,7 @@ static json_t *failure_verdict(const struct drill_output *o, const json_t *resul
                       (after, FIELD(result, drill_result_line, after)));
 }
 
-static void write_page(struct drill_output *o, const char *sum, bool is_good)
+static void write_page(struct drill_output *o, const char *sum, const json_t *notes, bool is_good)
 {
     json_t *findings = json_array(), *rows = json_array();
     for (size_t i = 0; i < o->n; i++) {
@@ -362,6 +427,7 @@ static void write_page(struct drill_output *o, const char *sum, bool is_good)
     struct bytes routine = {0}, command = {0}, page = {0};
     test_command_put(&command, o->options->again.command);
     if (o->routine) put_routine(&routine, o->routine);
+    put_notes(&routine, notes);
     json_t *verdict = report_verdict_json(&(struct report_verdict){
         .is_good = is_good, .headline = sum, .details = bytes_text(&routine), .error = o->problem});
     json_t *drilled = OBJECT(drill_page, (tool, "drill"), (summary, sum), (findings, findings), (results, rows));
@@ -376,24 +442,30 @@ static void write_page(struct drill_output *o, const char *sum, bool is_good)
 
 int drill_output_end(struct drill_output *o)
 {
+    json_t *notes = make_notes(o);
+    remove_withdrawn(o);
     const struct drill_end_line counts = count_results(o);
-    if (counts.survived + counts.failed == 0) drill_output_stop(o, EXIT_REFUSED, "each selected fault was omitted");
+    if (counts.survived + counts.failed == 0 && !o->has_survived_reset)
+        drill_output_stop(o, EXIT_REFUSED, "each selected fault was omitted");
 
     struct bytes text = {0};
     char *sum = sum_text(&counts, FIELD(o->routine, drill_routine_line, idle));
+    bool has_sum = counts.survived + counts.failed + counts.omitted > 0;
     put_failures(&text, o);
-    if (counts.survived + counts.failed + counts.omitted > 0) bytes_printf(&text, "\n%s\n", sum);
+    if (has_sum || json_array_size(notes) > 0) bytes_printf(&text, "\n");
+    put_notes(&text, notes);
+    if (has_sum) bytes_printf(&text, "%s\n", sum);
     print_text(o, &text);
 
     /* A file that cannot be written is a problem, so the page comes before the formats that list problems. */
-    if (o->options->reports.html) write_page(o, sum, !o->problem && counts.failed == 0);
-    write_tests(o);
+    if (o->options->reports.html) write_page(o, sum, notes, !o->problem && counts.failed == 0);
+    write_tests(o, notes);
 
     int exit = counts.failed ? EXIT_FAILED : EXIT_DONE;
     if (o->problem) exit = o->exit;
     json_t *end = OBJECT(result_line, (end, "drill"), (exit, exit));
     FIELDS_SET(end, drill_end_line, (faults, counts.faults), (survived, counts.survived), (failed, counts.failed),
-               (omitted, counts.omitted));
+               (omitted, counts.omitted), (notes, notes));
     if (*FIELD(o->routine, drill_routine_line, idle))
         FIELD_SET(end, drill_routine_line, idle, FIELD(o->routine, drill_routine_line, idle));
     if (o->problem && *o->problem) result_add_failure(end, o->exit, o->problem);
@@ -403,6 +475,7 @@ int drill_output_end(struct drill_output *o)
     for (size_t i = 0; i < o->n; i++) json_decref(o->results[i]);
     free((void *)o->results);
     json_decref(o->plan);
+    json_decref(o->untried);
     json_decref(o->routine);
     free(o->problem);
     free(sum);

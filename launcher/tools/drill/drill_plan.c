@@ -150,7 +150,8 @@ static bool is_usual(const struct drill_fault *f, const struct drill_options *o,
     return s && (s->lacks_requests || (f->aims == AIMS_NOWHERE && !f->find_obstacle(s)));
 }
 
-static void add_trials(json_t *plan, const struct drill_fault *f, const struct drill_options *o,
+/* Returns true if the routine has no occasion for the fault, so that it gets no trial. */
+static bool add_trials(json_t *plan, const struct drill_fault *f, const struct drill_options *o,
                        const struct sampler *s, const struct routine *routine)
 {
     json_t *names = json_object();
@@ -163,7 +164,8 @@ static void add_trials(json_t *plan, const struct drill_fault *f, const struct d
     bool is_named = contains(o->only, f->name), is_whole = is_named || !o->only;
     bool has_aims = is_whole && f->aims != AIMS_NOWHERE && s && !s->lacks_requests;
     if (has_aims) has_aims = f->aims == AIMS_AT_WATCH ? add_patterns(names, f, s) : add_kinds(names, f, s, routine);
-    if (is_whole && !has_aims && (is_named || is_usual(f, o, s))) add_name(names, o, xstrdup(f->name));
+    bool has_own_name = is_whole && !has_aims && (is_named || is_usual(f, o, s));
+    if (has_own_name) add_name(names, o, xstrdup(f->name));
 
     size_t n_added = 0;
     for (void *at = json_object_iter(names); at; at = json_object_iter_next(names, at)) {
@@ -179,6 +181,7 @@ static void add_trials(json_t *plan, const struct drill_fault *f, const struct d
     if (n_left) json_array_append_new(plan, OBJECT(planned_trial, (trial, f->name), (omitted, left)));
     free(left);
     json_decref(names);
+    return is_whole && !has_aims && !has_own_name;
 }
 
 json_t *drill_plan_new(const struct drill_options *o, const struct sampler *s, const struct routine *routine)
@@ -187,6 +190,30 @@ json_t *drill_plan_new(const struct drill_options *o, const struct sampler *s, c
     for (const struct drill_fault *f = drill_faults; f < drill_faults + DRILL_FAULTS; f++)
         if (!contains(o->skipped, f->name)) add_trials(plan, f, o, s, routine);
     return plan;
+}
+
+json_t *drill_plan_untried(const struct drill_options *o, const struct sampler *s, const struct routine *routine)
+{
+    json_t *reasons = json_object(), *plan = json_array();
+    for (const struct drill_fault *f = drill_faults; f < drill_faults + DRILL_FAULTS; f++) {
+        if (contains(o->skipped, f->name) || !add_trials(plan, f, o, s, routine)) continue;
+        const char *obstacle = drill_fault_find_obstacle(f, s);
+        if (obstacle) json_object_set_new(reasons, f->name, json_string(obstacle));
+    }
+    json_decref(plan);
+    return reasons;
+}
+
+bool drill_plan_selects(const struct drill_options *o, const struct drill_fault *f)
+{
+    bool is_named = !o->only;
+    for (size_t i = 0; i < json_array_size(o->only); i++) is_named |= fault_at(name_at(o->only, i)) == f;
+    return is_named && !contains(o->skipped, f->name);
+}
+
+bool drill_plan_names(const struct drill_options *o, const struct drill_trial *t)
+{
+    return contains(o->only, t->name);
 }
 
 bool drill_plan_is_whole(const struct drill_options *o, const struct drill_fault *f)

@@ -28,12 +28,18 @@ char *drill_plan_take_names(json_t **names, const char *option, const char *valu
 char *drill_plan_problem(const struct drill_options *o);
 /* Returns true if the options select each trial of the fault. */
 bool drill_plan_is_whole(const struct drill_options *o, const struct drill_fault *f);
+/* Returns true if they select the fault, or one of its trials. */
+bool drill_plan_selects(const struct drill_options *o, const struct drill_fault *f);
+/* Returns true if --only has the name of this very trial. */
+bool drill_plan_names(const struct drill_options *o, const struct drill_trial *t);
 /* Returns the number of trials that the options select if each fault has one. */
 size_t drill_plan_estimate(const struct drill_options *o);
 
 /* Returns the array of the trials in their order, a new reference. Without a sampler and its routine, it contains those
  * that each service gets. */
 json_t *drill_plan_new(const struct drill_options *o, const struct sampler *s, const struct routine *routine);
+/* Returns an object with the reason for each selected fault that has no trial for this routine, a new reference. */
+json_t *drill_plan_untried(const struct drill_options *o, const struct sampler *s, const struct routine *routine);
 /* Returns true if the name of the trial and --skip allow this instance, which is 0 if it is unknown. */
 bool drill_trial_may_strike(const struct drill_trial *t, const struct drill_options *o, int instance);
 

@@ -10,8 +10,7 @@ struct lane_order {
     bool is_last; /* no further trial is sure to watch the present processes of the service */
 };
 
-/* The function of a worker. It requests one fault after the other, and reports the lines of drill.h. options: a struct
- * drill_options. */
-void lane_run(void *options);
+/* Requests one trial after the other from the driver, and reports the lines of drill.h to it. */
+void lane_run(struct drill_options *o, const struct testbed_driver *driver);
 
 #endif

@@ -8,7 +8,7 @@
 #include "base/xalloc.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/testing/harness/worker.h"
-#include "launcher/tools/drill/lane.h"
+#include "launcher/tools/drill/testbed_driver.h"
 #include "os/clock.h"
 
 enum { PROGRESS_AFTER_US = 1 * US_PER_S };
@@ -47,8 +47,11 @@ static void take_line(void *arg, size_t lane, json_t *line)
 {
     struct lanes *lanes = arg;
     if (FIELD_HAS(line, drill_private_line, plan)) {
-        if (!lanes->has_plan || FIELD(line, drill_private_line, replaces_plan))
+        if (!lanes->has_plan || FIELD(line, drill_private_line, replaces_plan)) {
             drill_output_plan(lanes->output, FIELD(line, drill_private_line, plan), lanes->next);
+            json_decref(lanes->output->untried);
+            lanes->output->untried = json_incref(FIELD(line, drill_private_line, untried));
+        }
         lanes->has_plan = true;
     } else if (FIELD(line, drill_private_line, is_idle)) {
         assign(lanes, &lanes->pool.all[lane]);
@@ -60,7 +63,11 @@ static void take_line(void *arg, size_t lane, json_t *line)
     } else if (FIELD_HAS(line, drill_private_line, problem)) {
         drill_output_stop(lanes->output, (int)FIELD(line, drill_private_line, exit),
                           FIELD(line, drill_private_line, problem));
-    } else {
+    } else if (FIELD_HAS(line, drill_private_line, withdrawn)) {
+        drill_output_withdraw(lanes->output, FIELD(line, drill_private_line, withdrawn));
+    } else if (FIELD(line, drill_private_line, has_survived_reset)) {
+        lanes->output->has_survived_reset = true;
+    } else if (!drill_notes_take(&lanes->output->notes, line)) {
         progress_hide();
         drill_output_take(lanes->output, line);
     }
@@ -94,9 +101,14 @@ static void show_progress(const struct lanes *lanes)
         progress_show("%.0f s  %s", took_s, step);
 }
 
+static void run_lane(void *options)
+{
+    lane_run(options, &live_driver);
+}
+
 static void add_lanes(struct lanes *lanes, size_t n_trials)
 {
-    const struct worker_spec lane = {.run = lane_run, .arg = lanes->options, .reports_errors = true};
+    const struct worker_spec lane = {.run = run_lane, .arg = lanes->options, .reports_errors = true};
     while (!lanes->output->problem && lanes->pool.n < n_trials && lanes->pool.n < (size_t)lanes->options->jobs) {
         char *why = NULL;
         if (!worker_pool_add(&lanes->pool, &lane, &why)) drill_output_stop(lanes->output, EXIT_NO_ENSEMBLE, why);

@@ -91,7 +91,7 @@ static struct sighting *sample_add_named(struct routine_sample *s, enum routine_
 {
     struct bytes key = {0};
     if (word) bytes_printf(&key, "%s%s", word, path.len > 0 ? " " : "");
-    if (rule == RULE_TURNS)
+    if (rule == RULE_TURNS || rule == RULE_EMPTY_PATH)
         bytes_put(&key, path.p, (size_t)path.len);
     else
         path_words_put(&key, path);
@@ -119,8 +119,9 @@ static struct sighting *sample_add(struct routine_sample *s, enum routine_rule r
     return sample_add_named(s, rule, who, NULL, path);
 }
 
-void sample_add_session(struct routine_sample *s)
+void sample_add_session(struct routine_sample *s, int instance)
 {
+    s->sessions[instance]++;
     sample_add(s, RULE_SESSIONS, 0, SLICE_OF(""));
 }
 
@@ -129,9 +130,13 @@ void sample_add_silent_session(struct routine_sample *s)
     sample_add(s, RULE_SILENT, 0, SLICE_OF(""));
 }
 
-void sample_add_ephemeral(struct routine_sample *s, struct slice path, int instance)
+void sample_add_ephemeral(struct routine_sample *s, struct slice path, int instance, bool is_empty)
 {
     sample_add(s, RULE_NAME, 0, path);
+    if (is_empty) {
+        sample_add(s, RULE_EMPTY, 0, path);
+        sample_add(s, RULE_EMPTY_PATH, 0, path);
+    }
 
     struct sighting *seen = sample_add(s, RULE_EPHEMERALS, instance, parent_of(path));
 
@@ -140,11 +145,35 @@ void sample_add_ephemeral(struct routine_sample *s, struct slice path, int insta
     if (sequence != NO_SEQUENCE && is_lowest) seen->sequence = sequence;
 }
 
-void sample_add_watch(struct routine_sample *s, struct slice path, int instance)
+/* Returns the instance that owns the first sequential znode under a parent, or 0. id: of its RULE_EPHEMERALS. */
+static int find_first_owner(const struct routine_sample *s, uint64_t id)
 {
-    /* A path with a digit can belong to one instance. An instance counts once, however many watches it has. */
+    int owner = 0;
+    int64_t lowest = INT64_MAX;
+    for (int instance = 1; instance <= INSTANCES_MOST; instance++) {
+        size_t at;
+        if (!index_get(&s->index, id_of_sighting(id, instance), &at)) continue;
+        if (s->all[at].sequence == NO_SEQUENCE || s->all[at].sequence >= lowest) continue;
+        owner = instance;
+        lowest = s->all[at].sequence;
+    }
+    return owner;
+}
+
+void sample_add_watch(struct routine_sample *s, struct slice path, int instance, bool is_on_children)
+{
+    /* A path with a digit can belong to one instance. */
     bool has_digit = !slice_equal(slice_str(sample_add(s, RULE_WATCH, 0, path)->key), path);
-    if (instance && s->instances > 1 && !has_digit) sample_add(s, RULE_WATCHERS, instance, path)->count = 1;
+    if (!instance || s->instances <= 1 || has_digit) return;
+
+    /* An instance counts once, however many watches it has. */
+    sample_add(s, RULE_WATCHERS, instance, path)->count = 1;
+    sample_add(s, RULE_COVERED, instance, path)->count = 1;
+    if (!is_on_children) sample_add(s, RULE_DATA_WATCHERS, instance, path)->count = 1;
+
+    /* The winner of an election need not watch the other candidates. */
+    int winner = is_on_children ? find_first_owner(s, id_of_item(RULE_EPHEMERALS, path)) : 0;
+    if (winner) sample_add(s, RULE_COVERED, winner, path)->count = 1;
 }
 
 static int64_t job_of(int64_t session, struct slice path)
@@ -282,14 +311,20 @@ static int by_rule_and_key(const void *a, const void *b)
     return x->rule != y->rule ? (int)x->rule - (int)y->rule : strcmp(x->key, y->key);
 }
 
+/* Returns the item of a rule for the pattern of a path, or NULL. */
+static struct routine_item *find_pattern(const struct routine *r, enum routine_rule rule, struct slice path)
+{
+    struct bytes pattern = {0};
+    path_words_put(&pattern, path);
+    struct routine_item *item = map_get(&r->index, id_of_item(rule, slice_str(bytes_text(&pattern))));
+    bytes_free(&pattern);
+    return item;
+}
+
 /* Returns true if one session writes all paths that have the pattern of this one, and not each session its own. */
 static bool has_one_writer(const struct routine *r, const char *path)
 {
-    struct bytes pattern = {0};
-    path_words_put(&pattern, slice_str(path));
-    const struct routine_item *writers = map_get(&r->index, id_of_item(RULE_WRITERS, slice_str(bytes_text(&pattern))));
-    bytes_free(&pattern);
-    return writers->most == 1;
+    return find_pattern(r, RULE_WRITERS, slice_str(path))->most == 1;
 }
 
 /* Returns the weight with which a sighting shows that its instance leads. */
@@ -300,14 +335,8 @@ static int weigh_lead(const struct routine *r, const struct routine_sample *s, c
     if (seen->rule == RULE_TURNS) return seen->updates && has_one_writer(r, seen->key) ? LEADS_BY_WRITES : 0;
     if (seen->rule != RULE_EPHEMERALS) return 0;
 
-    bool is_first = seen->sequence != NO_SEQUENCE;
     if (seen->count == item->latest) return LEADS_BY_OWNERSHIP;
-    for (int64_t other = 1; other <= INSTANCES_MOST; other++) {
-        size_t at;
-        if (!index_get(&s->index, id_of_sighting(seen->id, other), &at)) continue;
-        is_first &= s->all[at].sequence == NO_SEQUENCE || s->all[at].sequence >= seen->sequence;
-    }
-    return is_first ? LEADS_BY_SEQUENCE : 0;
+    return find_first_owner(s, seen->id) == seen->who ? LEADS_BY_SEQUENCE : 0;
 }
 
 /* Returns the only instance with the strongest signs of a leader, or 0. Each sign counts once, however often it occurs.
@@ -331,6 +360,32 @@ static int find_leader(const struct routine *r, const struct routine_sample *sam
     return leader;
 }
 
+static void count_sessions(struct routine *r, const struct routine_sample *samples, size_t n)
+{
+    for (int instance = 0; instance <= INSTANCES_MOST; instance++) {
+        for (size_t i = 0; i < n; i++) {
+            int count = samples[i].sessions[instance];
+            if (i == 0 || count < r->sessions[instance].least) r->sessions[instance].least = count;
+            if (count > r->sessions[instance].most) r->sessions[instance].most = count;
+        }
+    }
+}
+
+/* Several znodes can each be empty for a moment. So `least` of RULE_EMPTY counts those that are empty in each sample.
+ */
+static void count_lasting_empty(struct routine *r)
+{
+    for (struct routine_item *item = r->items; item < r->items + r->n; item++) {
+        if (item->rule == RULE_EMPTY) item->least = 0;
+        if (item->rule != RULE_EMPTY_PATH || item->least == 0) continue;
+
+        struct routine_item *pattern = find_pattern(r, RULE_EMPTY, slice_str(item->key));
+        if (pattern->least++ > 0) continue;
+        free(pattern->example);
+        pattern->example = xstrdup(item->key);
+    }
+}
+
 struct routine routine_of(const struct routine_sample *samples, size_t n)
 {
     size_t n_sightings = 1;
@@ -348,7 +403,8 @@ struct routine routine_of(const struct routine_sample *samples, size_t n)
             int64_t latest = t->last_sample == n - 1 ? t->item.latest : 0;
             tally_end_sample(t);
             t->item.latest = latest;
-            bool lacks_instance = t->item.rule == RULE_WATCHERS && t->item.least < samples[0].instances;
+            bool needs_each = t->item.rule == RULE_WATCHERS || t->item.rule == RULE_DATA_WATCHERS;
+            bool lacks_instance = needs_each && t->item.least < samples[0].instances;
             if (t->n_samples < n || lacks_instance) t->item.least = 0;
         }
         r.items[i] = t->item;
@@ -360,6 +416,8 @@ struct routine routine_of(const struct routine_sample *samples, size_t n)
     qsort(r.items, r.n, sizeof *r.items, by_rule_and_key);
     for (size_t i = 0; i < r.n; i++) map_put(&r.index, r.items[i].id, &r.items[i]);
     r.leader = find_leader(&r, samples, n);
+    count_sessions(&r, samples, n);
+    count_lasting_empty(&r);
 
     free(sum.tallies);
     free(sum.activities);
@@ -394,6 +452,10 @@ bool routine_item_is_expected(const struct routine_item *item)
     case RULE_SILENT:
     case RULE_KIND:
     case RULE_TRAFFIC:
+    case RULE_EMPTY:
+    case RULE_EMPTY_PATH:
+    case RULE_DATA_WATCHERS:
+    case RULE_COVERED:
     case RULE_JOBS: return false;
     case RULE_RESULTS:
     case RULE_WATCH:
@@ -445,10 +507,69 @@ struct routine_item routine_counterpart(const struct routine *r, const struct ro
     return found ? *found : (struct routine_item){item->rule, item->id, item->key, .example = item->example};
 }
 
+bool routine_has_ephemeral(const struct routine *r, struct slice path)
+{
+    return find_pattern(r, RULE_NAME, path) != NULL;
+}
+
+bool routine_has_kind(const struct routine *r, const char *kind)
+{
+    return map_get(&r->index, id_of_item(RULE_KIND, slice_str(kind))) != NULL;
+}
+
+/* --- requests that may belong to a recovery --- */
+
+static bool expects_senders(const struct routine_item *item)
+{
+    return item->rule == RULE_WRITERS || item->rule == RULE_SENDERS || item->rule == RULE_RESULTS;
+}
+
+static int64_t count_usual(const struct usual_requests *usual, const struct routine_item *item)
+{
+    size_t n;
+    return index_get(&usual->senders, item->id, &n) ? (int64_t)n : 0;
+}
+
+void usual_requests_add(struct usual_requests *usual, const struct routine *r)
+{
+    for (const struct routine_item *item = r->items; item < r->items + r->n; item++)
+        if (expects_senders(item) && item->least > count_usual(usual, item))
+            index_put(&usual->senders, item->id, (size_t)item->least);
+}
+
+struct usual_requests usual_requests_copy(const struct usual_requests *usual)
+{
+    struct usual_requests copy = {0};
+    size_t at = 0;
+    for (const struct map_slot *slot; (slot = map_next(&usual->senders, &at));)
+        map_put(&copy.senders, slot->key, slot->value);
+    return copy;
+}
+
+void usual_requests_free(struct usual_requests *usual)
+{
+    map_free(&usual->senders);
+}
+
+bool routine_limit_requests(struct routine *r, const struct usual_requests *usual, const struct routine *later)
+{
+    bool has_unusual = false;
+    for (struct routine_item *item = r->items; item < r->items + r->n; item++) {
+        if (!expects_senders(item)) continue;
+
+        int64_t n_usual = count_usual(usual, item), n_later = later ? routine_counterpart(later, item).least : 0;
+        int64_t most = n_usual > n_later ? n_usual : n_later;
+        if (item->least > most) item->least = most;
+        has_unusual |= item->least > n_usual;
+    }
+    return has_unusual;
+}
+
 /* --- the comparison --- */
 
-/* Fills in a difference whose item and expected value are set. Returns false if the item is back. */
-static bool differs(struct routine_difference *d, const struct routine_item *now, bool is_lazy)
+/* Fills in a difference whose item and expected value are set. Returns false if the item is back. spare_sessions: the
+ * number of sessions that may be missing. */
+static bool differs(struct routine_difference *d, const struct routine_item *now, int64_t spare_sessions)
 {
     switch (now->rule) {
     case RULE_WATCH:
@@ -459,6 +580,7 @@ static bool differs(struct routine_difference *d, const struct routine_item *now
         return d->is_present;
 
     case RULE_WATCHERS:
+    case RULE_COVERED:
         /* RULE_WATCH decides about a path that no instance watches. */
         d->found = now->latest;
         d->is_certain = now->most < d->expected;
@@ -495,12 +617,18 @@ static bool differs(struct routine_difference *d, const struct routine_item *now
         d->is_certain = now->least > 0;
         return now->latest > 0;
 
+    case RULE_EMPTY:
+        d->found = now->least > 0 ? now->least : now->latest;
+        d->is_certain = now->least > 0;
+        d->is_present = now->latest > 0;
+        return d->is_present;
+
     default: {
-        bool needs_all = !(is_lazy && now->rule == RULE_SESSIONS);
+        int64_t needed = d->expected - (now->rule == RULE_SESSIONS ? spare_sessions : 0);
         d->found = now->latest;
-        d->is_certain = now->least > d->expected || (needs_all && now->most < d->expected);
-        d->is_present = now->latest > d->expected || (needs_all && now->latest < d->expected);
-        return now->most > d->expected || (needs_all && now->least < d->expected);
+        d->is_certain = now->least > d->expected || now->most < needed;
+        d->is_present = now->latest > d->expected || now->latest < needed;
+        return now->most > d->expected || now->least < needed;
     }
     }
 }
@@ -562,6 +690,30 @@ static bool is_compared(const struct routine *before, const struct routine_item 
     return routine_item_is_expected(item) && parent && !routine_item_is_expected(parent);
 }
 
+/* Returns the item of the later routine that decides whether an earlier one is back. */
+static struct routine_item find_decisive(const struct routine *before, const struct routine *after,
+                                         const struct routine_item *item)
+{
+    struct routine_item sought = *item;
+    if (item->rule == RULE_RESULTS) sought.rule = RULE_KIND;
+    if (item->rule == RULE_WATCHERS && !has_lasting(before, RULE_DATA_WATCHERS, item->key)) sought.rule = RULE_COVERED;
+    if (sought.rule != item->rule) sought.id = id_of_item(sought.rule, slice_str(item->key));
+    return routine_counterpart(after, &sought);
+}
+
+/* Returns true if an item of the later routine is a difference, because its number was steadily 0. */
+static bool must_be_zero(const struct routine *before, const struct routine_item *now)
+{
+    bool is_new = !map_get(&before->index, now->id);
+    switch (now->rule) {
+    case RULE_SILENT: return true;
+    case RULE_SESSIONS:
+    case RULE_EPHEMERALS: return is_new;
+    case RULE_EMPTY: return is_new && has_lasting(before, RULE_NAME, now->key);
+    default: return false;
+    }
+}
+
 struct routine_differences routine_compare(const struct routine *before, const struct routine *after, bool is_lazy)
 {
     struct routine_differences found = {.all = xcalloc(before->n + after->n + 1, sizeof *found.all)};
@@ -570,23 +722,18 @@ struct routine_differences routine_compare(const struct routine *before, const s
         if (!is_compared(before, item)) continue;
 
         struct routine_difference d = {item, .expected = item->least};
-        struct routine_item sought = *item;
-        if (item->rule == RULE_RESULTS) {
-            sought.rule = RULE_KIND;
-            sought.id = id_of_item(RULE_KIND, slice_str(item->key));
-        }
-        const struct routine_item now = routine_counterpart(after, &sought);
-        if (!differs(&d, &now, is_lazy) || have_jobs_moved(before, after, item)) continue;
+        const struct routine_item now = find_decisive(before, after, item);
+        if (!differs(&d, &now, is_lazy ? d.expected : before->spare_sessions)) continue;
+        if (have_jobs_moved(before, after, item)) continue;
+
+        if (item->rule == RULE_WATCHERS) d.found = routine_counterpart(after, item).latest;
         if (now.most > 0 || !take_newcomer(&newcomers, item)) found.all[found.n++] = d;
     }
     map_free(&newcomers);
 
-    /* A number that the earlier routine lacks was steadily 0. */
     for (const struct routine_item *now = after->items; now < after->items + after->n; now++) {
-        bool is_number = now->rule == RULE_SESSIONS || now->rule == RULE_EPHEMERALS;
-        bool must_be_zero = now->rule == RULE_SILENT || (is_number && !map_get(&before->index, now->id));
         struct routine_difference d = {.item = now};
-        if (must_be_zero && differs(&d, now, is_lazy)) found.all[found.n++] = d;
+        if (must_be_zero(before, now) && differs(&d, now, 0)) found.all[found.n++] = d;
     }
 
     qsort(found.all, found.n, sizeof *found.all, by_item);

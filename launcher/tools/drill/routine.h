@@ -19,15 +19,20 @@ enum { ROUTINE_US = 4000 * 1000 };
     R(SESSIONS, "sessions")     /* the number of sessions */                                                           \
     R(TURNS, "turns")           /* at most one instance writes this very znode */                                      \
     R(EPHEMERALS, "ephemerals") /* the number of ephemeral znodes under a parent */                                    \
+    R(EMPTY, "data")            /* no ephemeral znode with a pattern stays without data */                             \
     R(RESULTS, "results")       /* a kind of request that is still sent regularly succeeds */                          \
     R(WATCH, "watch")           /* a path is watched */                                                                \
     R(WATCHERS, "watchers")     /* each of several instances watches this very path */                                 \
     R(WRITERS, "writers")       /* at least this number of sessions write a path regularly */                          \
     R(SENDERS, "senders")       /* at least this number of sessions send requests regularly */                         \
     R(NAME, "ephemerals")       /* the ephemeral znodes with one pattern, if the number under their parent varies */   \
-    R(KIND, "kinds")            /* an operation with a pattern, over all instances; it is never a difference */        \
-    R(TRAFFIC, "traffic")       /* all requests together, and those that succeed; it is never a difference */          \
-    R(JOBS, "jobs")             /* the pairs of a session and a path with regular requests; it is never a difference */
+    /* The following rules only support the others, and are never a difference. */                                     \
+    R(KIND, "kinds")      /* an operation with a pattern, over all instances */                                        \
+    R(TRAFFIC, "traffic") /* all requests together, and those that succeed */                                          \
+    R(JOBS, "jobs")       /* the pairs of a session and a path with regular requests */                                \
+    R(EMPTY_PATH, "")     /* this very ephemeral znode has no data */                                                  \
+    R(DATA_WATCHERS, "")  /* like WATCHERS, but without the watches on children */                                     \
+    R(COVERED, "")        /* like WATCHERS, with an instance that need not watch the children */
 
 #define RULE_ENUM(id, name) RULE_##id,
 enum routine_rule { ROUTINE_RULES(RULE_ENUM) RULES };
@@ -42,18 +47,19 @@ struct sighting;
 /* Zero-initialised is valid and empty. */
 struct routine_sample {
     int64_t at_us;
-    int instances; /* of the service */
+    int instances;                    /* of the service */
+    int sessions[INSTANCES_MOST + 1]; /* by instance */
     struct sighting *all;
     size_t n, cap;
     struct map index;
 };
 
 /* In these functions, an instance is a number from 1, or 0 if it is unknown. They copy the path. */
-void sample_add_session(struct routine_sample *s);
+void sample_add_session(struct routine_sample *s, int instance);
 void sample_add_silent_session(struct routine_sample *s);
-void sample_add_ephemeral(struct routine_sample *s, struct slice path, int instance);
-/* The instance is 0 for a path that not each instance has to watch. */
-void sample_add_watch(struct routine_sample *s, struct slice path, int instance);
+void sample_add_ephemeral(struct routine_sample *s, struct slice path, int instance, bool is_empty);
+/* Call it after all ephemeral znodes were added. The instance is 0 for a path that not each instance has to watch. */
+void sample_add_watch(struct routine_sample *s, struct slice path, int instance, bool is_on_children);
 /* Add requests that have arrived since the previous sample. creates: the write is a create. */
 void sample_add_request(struct routine_sample *s, int64_t session, struct slice path);
 void sample_add_write(struct routine_sample *s, int64_t session, int instance, struct slice path, bool creates);
@@ -68,8 +74,9 @@ struct routine_item {
     enum routine_rule rule;
     uint64_t id; /* the hash of the rule and the key */
 
-    /* The pattern of a path (path_words_put()), or "". RULE_EPHEMERALS has that of the parent, and RULE_TURNS has the
-     * path. For RULE_KIND and RULE_RESULTS, the operation precedes the pattern, as in "set /offsets". */
+    /* The pattern of a path (path_words_put()), or "". RULE_EPHEMERALS has that of the parent, and RULE_TURNS and
+     * RULE_EMPTY_PATH have the path. For RULE_KIND and RULE_RESULTS, the operation precedes the pattern, as in "set
+     * /offsets". */
     char *key;
     char *example; /* one path that was seen, or "" */
 
@@ -89,6 +96,12 @@ struct routine {
     struct map index; /* id -> item */
     bool is_steady;   /* the sessions, ephemeral znodes and watches are the same in all samples */
     int leader;       /* the instance that appears to lead, or 0 */
+
+    /* The range of the number of sessions in the samples, by instance. The index 0 has the unknown ones. */
+    struct {
+        int least, most;
+    } sessions[INSTANCES_MOST + 1];
+    int64_t spare_sessions; /* set by the caller: a later routine may lack this number of sessions */
 };
 
 /* Summarises at least one sample. The oldest one comes first. The caller calls routine_free(). */
@@ -110,6 +123,27 @@ bool routine_has_traffic(const struct routine *r);
 bool routine_has_work(const struct routine *r);
 /* Returns the counterpart of an item in another routine. If there is none, the numbers of the result are 0. */
 struct routine_item routine_counterpart(const struct routine *r, const struct routine_item *item);
+
+/* Returns true if a sample has an ephemeral znode with the pattern of this path. */
+bool routine_has_ephemeral(const struct routine *r, struct slice path);
+/* Returns true if a sample has a request of this kind, such as "set /offsets". */
+bool routine_has_kind(const struct routine *r, const char *kind);
+
+/* --- requests that may belong to a recovery --- */
+
+/* The highest number of regular senders for each item, in several routines. Zero-initialised is valid and empty. */
+struct usual_requests {
+    struct map senders;
+};
+
+void usual_requests_add(struct usual_requests *usual, const struct routine *r);
+/* The caller calls usual_requests_free(). */
+struct usual_requests usual_requests_copy(const struct usual_requests *usual);
+void usual_requests_free(struct usual_requests *usual);
+
+/* Removes the regular requests from a routine that are neither usual nor in the later routine, which may be NULL.
+ * Returns true if unusual ones remain. */
+bool routine_limit_requests(struct routine *r, const struct usual_requests *usual, const struct routine *later);
 
 /* --- the comparison --- */
 

@@ -42,6 +42,7 @@ int64_t routine_total(const struct routine *r, enum routine_rule rule)
 static void put_path(struct bytes *b, const struct routine_item *item, size_t most)
 {
     bool is_one = item->most == 1 && (item->rule == RULE_NAME || item->rule == RULE_WATCH);
+    if (item->rule == RULE_EMPTY) is_one = item->least == 1;
     const char *path = is_one ? item->example : item->key;
     size_t len = strlen(path), head = most / 2, tail = len - head;
     if (len <= most) {
@@ -108,10 +109,15 @@ void routine_put_lines(struct bytes *b, const struct routine *r)
     put_routine(b, r, &lines);
 }
 
+void routine_put_path(struct bytes *b, const struct routine_item *item)
+{
+    put_path(b, item, lines.path_bytes);
+}
+
 static void put_refusal(struct bytes *b, const struct routine_item *kind, int32_t error)
 {
     bytes_printf(b, "each `");
-    put_path(b, kind, lines.path_bytes);
+    routine_put_path(b, kind);
     bytes_printf(b, "` is refused with %s", zk_error_text(error));
 }
 
@@ -134,7 +140,7 @@ void routine_put_idleness(struct bytes *b, const struct routine *r, bool has_loa
 
 /* --- differences --- */
 
-static bool is_child(const char *pattern, const char *parent)
+bool routine_is_child(const char *pattern, const char *parent)
 {
     size_t len = (size_t)(strrchr(pattern, '/') - pattern);
     return len == 0 ? strcmp(parent, "/") == 0 : strlen(parent) == len && strncmp(pattern, parent, len) == 0;
@@ -146,7 +152,7 @@ static const struct routine_item *find_missing(const struct routine_difference *
 {
     const struct routine_item *missing = NULL;
     for (const struct routine_item *name = before->items; name < before->items + before->n; name++) {
-        if (name->rule != RULE_NAME || !is_child(name->key, d->item->key)) continue;
+        if (name->rule != RULE_NAME || !routine_is_child(name->key, d->item->key)) continue;
         if (routine_counterpart(after, name).most >= name->least) continue;
         if (missing || name->most > 1) return NULL;
         missing = name;
@@ -159,7 +165,7 @@ static void put_ephemerals(struct bytes *b, const struct routine_difference *d, 
 {
     const struct routine_item *missing = d->expected == 1 ? d->item : NULL;
     if (d->item->rule == RULE_EPHEMERALS) missing = find_missing(d, before, after);
-    put_path(b, missing ? missing : d->item, lines.path_bytes);
+    routine_put_path(b, missing ? missing : d->item);
     if (missing)
         bytes_printf(b, was_killed ? " has vanished with the session of the killed process" : " was not created again");
     else
@@ -180,18 +186,23 @@ void routine_put_difference(struct bytes *b, const struct routine_difference *d,
         break;
     case RULE_WATCH:
         bytes_printf(b, "no session watches ");
-        put_path(b, d->item, lines.path_bytes);
+        routine_put_path(b, d->item);
         bytes_printf(b, " any more");
         break;
     case RULE_WATCHERS:
         bytes_printf(b, "only %" PRId64 " of %" PRId64 " instances watch%s ", d->found, d->expected,
                      d->found == 1 ? "es" : "");
-        put_path(b, d->item, lines.path_bytes);
+        routine_put_path(b, d->item);
+        break;
+    case RULE_EMPTY:
+        bytes_printf(b, d->found == 1 ? "the ephemeral znode " : "the ephemeral znodes ");
+        routine_put_path(b, d->item);
+        bytes_printf(b, " %s no data", d->found == 1 ? "has" : "have");
         break;
     case RULE_RESULTS: put_refusal(b, d->item, d->error); break;
     case RULE_TURNS:
         bytes_printf(b, "%" PRId64 " instances send writes to ", d->found);
-        put_path(b, d->item, lines.path_bytes);
+        routine_put_path(b, d->item);
         bytes_printf(b, " in turns");
         break;
     default:
@@ -201,7 +212,7 @@ void routine_put_difference(struct bytes *b, const struct routine_difference *d,
             bytes_printf(b, "%" PRId64 " of %" PRId64 " sessions ha%s stopped sending ", d->expected - d->found,
                          d->expected, d->expected - d->found == 1 ? "s" : "ve");
         bytes_printf(b, d->item->rule == RULE_WRITERS ? "writes to " : "requests");
-        put_path(b, d->item, lines.path_bytes);
+        routine_put_path(b, d->item);
         break;
     }
 }

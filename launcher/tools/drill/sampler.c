@@ -109,8 +109,10 @@ static void take_connections(struct sampler *s, struct routine_sample *sample, c
         find_instance(s, c, all->services);
         const struct sampled_session *then = map_get(&earlier, id);
         int64_t silent_us = then && then->silent_us ? then->silent_us : s->at_us;
-        s->connected[s->n_connected++] = (struct sampled_session){c->session, sampler_instance_of(s, c->session),
-                                                                  c->pid, c->is_silent ? silent_us : 0};
+        int instance = sampler_instance_of(s, c->session);
+        s->connected[s->n_connected++] =
+            (struct sampled_session){c->session, instance, c->pid, .since_us = then ? then->since_us : s->at_us,
+                                     .silent_us = c->is_silent ? silent_us : 0};
 
         /* Each library pings after a third of the timeout. */
         if (c->is_silent && s->at_us - silent_us > c->timeout_ms * US_PER_MS * 2 / 3) s->hung_us = s->at_us;
@@ -120,7 +122,7 @@ static void take_connections(struct sampler *s, struct routine_sample *sample, c
         /* Chance decides whether a look meets a session that lasts for one request. */
         if (then) map_put(&s->lasting, id, s);
         if (!map_get(&s->lasting, id)) continue;
-        sample_add_session(sample);
+        sample_add_session(sample, instance);
         if (c->is_silent) sample_add_silent_session(sample);
         s->is_unsettled |= c->is_silent;
     }
@@ -149,8 +151,10 @@ static void take_znodes(struct sampler *s, struct routine_sample *sample, const 
         bool counts = item->server == all->leader && map_get(connected, (uint64_t)item->session);
         if (!counts || is_ignored(s, item->text)) continue;
 
+        /* Apache ZooKeeper does not report the data. In a mixed ensemble, they would seem lost at an election. */
+        bool is_empty = (item->flags & USAGE_WITHOUT_DATA) && !s->has_other_servers;
         usage_list_add(&s->ephemerals, *item);
-        sample_add_ephemeral(sample, item->text, sampler_instance_of(s, item->session));
+        sample_add_ephemeral(sample, item->text, sampler_instance_of(s, item->session), is_empty);
     }
 
     /* An unknown session may have the watch that its instance seems to lack. */
@@ -165,12 +169,25 @@ static void take_znodes(struct sampler *s, struct routine_sample *sample, const 
         /* The owner of an ephemeral znode, such as a leader, need not watch it. */
         bool is_ephemeral = map_get(&ephemeral_paths, hash_bytes(0, item->text.p, (size_t)item->text.len)) != NULL;
         usage_list_add(&s->watches, *item);
-        sample_add_watch(sample, item->text, are_known && !is_ephemeral ? sampler_instance_of(s, item->session) : 0);
+        sample_add_watch(sample, item->text, are_known && !is_ephemeral ? sampler_instance_of(s, item->session) : 0,
+                         item->type == WATCH_KIND_CHILD);
     }
     map_free(&ephemeral_paths);
 }
 
 /* --- requests --- */
+
+uint64_t sampler_key_of_read(int64_t session, int32_t op, struct slice path)
+{
+    if (op != OP_GET_DATA && op != OP_EXISTS && op != OP_GET_CHILDREN) return 0;
+    return hash_bytes(hash_u64(hash_u64((uint64_t)session) + (op == OP_GET_CHILDREN)), path.p, (size_t)path.len);
+}
+
+uint64_t sampler_key_of_watch(const struct usage_item *watch)
+{
+    return sampler_key_of_read(watch->session, watch->type == WATCH_KIND_CHILD ? OP_GET_CHILDREN : OP_GET_DATA,
+                               watch->text);
+}
 
 /* Stores the value of a counter, and returns its growth since the last look. */
 static int64_t take_growth(struct sampler *s, uint64_t key, uint32_t value)
@@ -194,6 +211,9 @@ static void take_counter(struct sampler *s, struct routine_sample *sample, const
     for (struct slice rest = counter->text; usage_part_next(&rest, counter->type, &part);) {
         if (naming.type == OP_CHECK && (part.type != OP_CHECK || naming.path.len == 0)) naming = part;
         if (sent == 0 || is_ignored(s, part.path)) continue;
+
+        uint64_t read = s->follows_reads ? sampler_key_of_read(counter->session, part.type, part.path) : 0;
+        if (read) map_put(&s->reads, read, s);
 
         sample_add_request(sample, counter->session, part.path);
         if (request_op_writes(part.type))
@@ -243,8 +263,15 @@ static bool have_all_answered(const struct sessions *all)
     return sessions_of_leader(all) != NULL;
 }
 
-static void keep_sample(struct sampler *s, struct routine_sample sample)
+void sampler_take(struct sampler *s, struct routine_sample sample)
 {
+    s->valid_us = s->at_us;
+    if (!s->has_baseline) {
+        s->has_baseline = true;
+        sample_free(&sample);
+        return;
+    }
+
     s->samples = xrealloc(s->samples, (s->n_samples + 1) * sizeof *s->samples);
     s->samples[s->n_samples++] = sample;
 
@@ -267,13 +294,7 @@ static void take_sample(struct sampler *s, const struct sessions *all)
     if (s->has_baseline && !s->lacks_requests) take_requests(s, &sample, &counts);
     request_counts_free(&counts);
     map_free(&connected);
-
-    if (s->has_baseline)
-        keep_sample(s, sample);
-    else
-        sample_free(&sample);
-    s->has_baseline = true;
-    s->valid_us = s->at_us;
+    sampler_take(s, sample);
 }
 
 bool sampler_look(struct sampler *s)
@@ -316,7 +337,7 @@ bool sampler_look(struct sampler *s)
 
 void sampler_skip_gap(struct sampler *s)
 {
-    int64_t gap_us = clock_us() - s->at_us;
+    int64_t gap_us = testbed_now_us(s->testbed) - s->at_us;
     for (size_t i = 0; i < s->n_samples; i++) s->samples[i].at_us += gap_us;
     s->has_baseline = false;
     s->at_us = s->valid_us = s->at_us + gap_us;
@@ -326,7 +347,8 @@ void sampler_restart(struct sampler *s)
 {
     while (s->n_samples > 0) sample_free(&s->samples[--s->n_samples]);
     handovers_clear(&s->handovers);
-    s->has_baseline = false;
+    map_free(&s->reads);
+    s->has_baseline = s->follows_reads = false;
     s->at_us = s->valid_us = 0;
 }
 

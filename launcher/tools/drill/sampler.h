@@ -13,6 +13,7 @@ struct sampled_session {
     int instance; /* 0: unknown */
     pid_t pid;    /* 0: unknown */
 
+    int64_t since_us;  /* the first look since which it has been connected */
     int64_t silent_us; /* the first look since which it has sent nothing on its connection; 0 if it has */
 };
 
@@ -24,6 +25,8 @@ struct sampler {
     bool has_baseline;          /* the series has had its first look, which gives no sample */
     bool is_hurried;            /* set by the caller: the looks follow each other closely */
     struct handovers handovers; /* during the series */
+    bool follows_reads;         /* set by the caller, and reset with the series */
+    struct map reads;           /* the keys are the sampler_key_of_read() of each read since then */
 
     /* The last look. */
     int64_t at_us, took_us;
@@ -51,6 +54,13 @@ struct sampler {
 
 /* Waits for a moment, and looks at the servers. Returns false after testbed_fail(). */
 bool sampler_look(struct sampler *s);
+/* Adds the sample of the last look to the series, and takes ownership of it. sampler_look() calls it. */
+void sampler_take(struct sampler *s, struct routine_sample sample);
+/* Returns the key of a request that shows what a watch reports, or 0 for another operation. `get` and `exists` have the
+ * same key. */
+uint64_t sampler_key_of_read(int64_t session, int32_t op, struct slice path);
+/* Returns the key of the reads that show what this watch reports. */
+uint64_t sampler_key_of_watch(const struct usage_item *watch);
 /* Returns the instance of a session, or 0 if it is unknown. */
 int sampler_instance_of(const struct sampler *s, int64_t session);
 /* Returns true if a look has found that the session belongs to --load. */

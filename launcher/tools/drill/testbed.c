@@ -2,6 +2,7 @@
 #include "launcher/tools/drill/testbed.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/map.h"
+#include "base/text/typed.h"
 #include "base/xalloc.h"
 #include "launcher/cli/access.h"
 #include "launcher/cli/fault_command.h"
@@ -22,6 +24,8 @@
 #include "launcher/testing/services/service_log.h"
 #include "launcher/testing/services/service_ready.h"
 #include "launcher/tools/drill/instance_ports.h"
+#include "launcher/tools/drill/load.h"
+#include "launcher/tools/drill/testbed_driver.h"
 #include "os/clock.h"
 #include "os/files/folder.h"
 #include "os/files/text.h"
@@ -31,7 +35,10 @@
 
 enum {
     COMMAND_WITHIN_MS = 300 * 1000, /* a start of Apache ZooKeeper on a busy machine needs much of this */
-    COMMAND_WORDS_MOST = 8
+    COMMAND_WORDS_MOST = 8,
+
+    KEEPERS_END_WITHIN_US = 10 * US_PER_S, /* a keeper needs at most 4 s, with SIGTERM and SIGKILL */
+    KEEPERS_POLL_MS = 20
 };
 
 bool testbed_fail(struct testbed *t, int exit, char *problem)
@@ -61,14 +68,24 @@ void testbed_check_servers(struct testbed *t, const struct cluster_status *statu
     json_decref(end);
 }
 
-void testbed_report_step(const char *format, ...)
+int64_t testbed_now_us(const struct testbed *t)
+{
+    return t->driver->now_us();
+}
+
+void testbed_report(const struct testbed *t, json_t *line)
+{
+    if (line) t->driver->report(line);
+}
+
+void testbed_report_step(const struct testbed *t, const char *format, ...)
 {
     va_list args;
     va_start(args, format);
     char *step = xvasprintf(format, args);
     va_end(args);
 
-    worker_report(OBJECT(drill_private_line, (waiting, step)));
+    testbed_report(t, OBJECT(drill_private_line, (waiting, step)));
     free(step);
 }
 
@@ -142,7 +159,7 @@ static char *create_folder(struct testbed *t, const char *name)
 {
     /* Root can become any user, so its folders are open like /tmp. */
     char *path = xasprintf("%s/%s", t->folders, name);
-    if (mkdir(path, 0700) == 0 && chmod(path, geteuid() == 0 ? 01777 : 0755) == 0) return path;
+    if (mkdir(path, 0700) == 0 && chmod(path, geteuid() == 0 ? 01777 : 0700) == 0) return path;
 
     testbed_fail(t, EXIT_NO_ENSEMBLE, xasprintf("cannot create the folder %s: %s", path, strerror(errno)));
     free(path);
@@ -233,7 +250,7 @@ static bool run_setup(struct testbed *t)
     json_t *variables = make_variables(t, 0);
     if (!variables) return false;
 
-    testbed_report_step("running --setup");
+    testbed_report_step(t, "running --setup");
     const struct setup_surroundings surroundings = {{t->ensemble.cluster.dir, t->owner.connect}, variables};
     char *log = cluster_path(&t->ensemble.cluster, "logs/setup.log"), *why = NULL;
     const struct spawn shell = {.argv = (char *[]){"/bin/sh", "-c", (char *)o->setup, NULL},
@@ -279,35 +296,6 @@ static bool launch_instance(struct testbed *t, int number, json_t *all_variables
     return exit == EXIT_DONE || testbed_fail(t, EXIT_REFUSED, why);
 }
 
-/* Starts a loop for each instance. Its arguments are the variables in which the instances differ, and "" after those of
- * each instance. The variables of --env are the same for all, so they appear in no command line. */
-static void launch_load(struct testbed *t, const json_t *all_variables)
-{
-    static char script[] = "for word; do if [ \"$word\" ]; then export \"$word\"; else"
-                           " while :; do /bin/sh -c \"$0\"; sleep 0.1; done & fi; done; wait";
-    json_t *first = json_array_get(all_variables, 0);
-    char **argv = (char **)xcalloc((json_array_size(all_variables) * (json_array_size(first) + 1)) + 5, sizeof *argv);
-    size_t n = 0;
-    argv[n++] = "/bin/sh";
-    argv[n++] = "-c";
-    argv[n++] = script;
-    argv[n++] = (char *)t->options->load;
-    for (size_t i = 0; i < json_array_size(all_variables); i++) {
-        for (size_t k = 0; k < json_array_size(first); k++) {
-            const json_t *variable = json_array_get(json_array_get(all_variables, i), k);
-            if (!json_equal(variable, json_array_get(first, k))) argv[n++] = (char *)json_string_value(variable);
-        }
-        argv[n++] = "";
-    }
-
-    const struct service_options load = {.spec = {LOAD_NAME, argv, t->options->service.spec.folder, .is_lazy = true},
-                                         .variables = first};
-    int64_t id = 0;
-    char *why = NULL;
-    if (service_launch(&t->ensemble, &load, &id, &why) != EXIT_DONE) testbed_fail(t, EXIT_NO_ENSEMBLE, why);
-    free((void *)argv);
-}
-
 /* All instances start before the first wait, because an instance may need the others to become ready. */
 static bool start_instances(struct testbed *t)
 {
@@ -322,15 +310,16 @@ static bool start_instances(struct testbed *t)
     t->globals.started_us = clock_us();
     json_t *variables = json_array();
     for (int number = 1; number <= o->instances && !t->problem; number++) launch_instance(t, number, variables);
-    if (o->load && !t->problem) launch_load(t, variables);
+    if (o->load && !t->problem) load_launch(t, variables);
     json_decref(variables);
 
-    testbed_report_step("waiting until the service is ready");
+    testbed_report_step(t, "waiting until the service is ready");
     struct ready_wait waits[INSTANCES_MOST];
     for (int number = 1; number <= o->instances; number++)
         waits[number - 1] = (struct ready_wait){.globals = &t->globals,
                                                 .earlier = &earlier,
                                                 .id = t->instances[number].id,
+                                                .must_keep_running = true,
                                                 .until_us = clock_us() + (o->service.timeout_ms * US_PER_MS)};
     json_t *end = json_object();
     if (!t->problem) services_await_ready(&t->ensemble, waits, (size_t)o->instances, end);
@@ -346,7 +335,7 @@ static bool start_instances(struct testbed *t)
 
 static bool start_ensemble(struct testbed *t)
 {
-    testbed_report_step("starting an ensemble");
+    testbed_report_step(t, "starting an ensemble");
     if (cluster_handle_start(&t->owner, t->options->globals, &t->options->ensemble) != 0)
         return testbed_fail(t, EXIT_NO_ENSEMBLE, xstrdup(""));
 
@@ -366,20 +355,31 @@ bool testbed_open(struct testbed *t)
     return start_ensemble(t) && create_folders(t) && (!t->options->setup || run_setup(t)) && start_instances(t);
 }
 
+/* A keeper ends its service when its supervisor has exited. All keepers are children of the lane. */
+static void await_keepers(void)
+{
+    int64_t until_us = clock_us() + KEEPERS_END_WITHIN_US;
+    for (pid_t pid; (pid = child_poll(CHILD_ANY, NULL)) >= 0 && clock_us() < until_us;)
+        if (pid == 0) poll(NULL, 0, KEEPERS_POLL_MS);
+}
+
 char *testbed_close(struct testbed *t, bool has_failed)
 {
     if (!t->is_open) return NULL;
+    load_report(t);
     t->is_open = t->has_instances = false;
-    testbed_report_step("stopping the service");
+    testbed_report_step(t, "stopping the service");
 
     /* The services end first, so that they can close their sessions. */
-    json_decref(cluster_handle_request(&t->ensemble, OBJECT(services_request, (cmd, "end-services")), NULL));
+    json_t *end = cluster_handle_request(&t->ensemble, OBJECT(services_request, (cmd, "end-services")), NULL);
     cluster_handle_close(&t->ensemble);
     worker_end(&t->setup, WORKER_NO_LIMIT);
+    if (!FIELD_HAS(end, result_line, exit) || FIELD(end, result_line, exit) != EXIT_DONE) await_keepers();
+    json_decref(end);
 
     t->owner.keep = has_failed && t->options->keep;
     char *kept = t->owner.keep ? xstrdup(t->owner.cluster.dir) : NULL;
-    if (kept) worker_report(OBJECT(drill_private_line, (keeps, kept)));
+    if (kept) testbed_report(t, OBJECT(drill_private_line, (keeps, kept)));
     if (kept && t->folders) running_keep_beside(kept, t->folders);
     running_remove_beside(t->owner.cluster.dir);
     free(t->folders);

@@ -21,9 +21,12 @@ struct instance {
     int64_t started_us; /* its last start by a command */
 };
 
-/* The caller sets `options`, and the rest is zero. A testbed can be opened again after it was closed. */
+struct testbed_driver;
+
+/* The caller sets `options` and `driver`, and the rest is zero. A testbed can be opened again after it was closed. */
 struct testbed {
     struct drill_options *options; /* the testbed borrows its topology while it is open */
+    const struct testbed_driver *driver;
     bool is_open;
     bool has_instances;             /* --setup has succeeded, and their start has begun */
     struct cluster_handle owner;    /* the ensemble ends with this connection */
@@ -35,7 +38,6 @@ struct testbed {
     char *folders;         /* it contains each $TMPDIR, and $PSEUDO_CLUSTER_SHARED */
     struct worker setup;   /* the guard of --setup, which can leave processes running */
     int64_t start_took_us; /* until all instances were ready */
-    int64_t fired_us;      /* the last writes that fired watches, or 0; no event records them */
 
     /* Why the lane cannot continue. */
     int exit;
@@ -68,7 +70,11 @@ bool testbed_run(struct testbed *t, const char *format, ...) __attribute__((form
  */
 void testbed_order(struct testbed *t, const char *verb, int instance);
 
+/* Returns the time of the driver's clock. */
+int64_t testbed_now_us(const struct testbed *t);
+/* Sends a line of drill.h to the command, and steals the reference. It ignores NULL. */
+void testbed_report(const struct testbed *t, json_t *line);
 /* Reports the step for which the lane waits. */
-void testbed_report_step(const char *format, ...) __attribute__((format(printf, 1, 2)));
+void testbed_report_step(const struct testbed *t, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 #endif

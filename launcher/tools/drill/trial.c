@@ -5,15 +5,18 @@
 
 #include "base/text/typed.h"
 #include "base/xalloc.h"
-#include "launcher/protocol/services.h"
-#include "launcher/testing/services/service_text.h"
-#include "launcher/testing/services/service_wait.h"
+#include "launcher/tools/drill/back_time.h"
 #include "launcher/tools/drill/routine_text.h"
-#include "os/clock.h"
+#include "launcher/tools/drill/testbed_driver.h"
+#include "launcher/tools/drill/znode_changes.h"
 
 enum {
     /* The wait for the first steady routine. A service that never has one is tried with the steady parts. */
     START_PATIENCE_US = 3 * ROUTINE_US,
+    LATER_PATIENCE_US = ROUTINE_US,
+
+    /* New regular requests must continue for this time after a recovery. Vault retries a request for 10 s. */
+    NEW_REQUESTS_US = 2 * ROUTINE_US,
 
     /* The service gets this time to react to the expiry of its last abandoned session. */
     REACTION_US = 1 * US_PER_S,
@@ -43,63 +46,22 @@ void trial_judgement_free(struct trial_judgement *j)
     *j = (struct trial_judgement){0};
 }
 
-/* --- the verdict of `wait services` --- */
-
-/* Stores the first failure in *j, if there is one. until_us: 0 to judge only the exits. */
-static void take_verdict(struct testbed *testbed, int64_t until_us, struct trial_judgement *j)
-{
-    /* A service that --setup has spawned is no instance, so it is not judged. */
-    json_t *ids = json_array();
-    for (int instance = 1; instance <= testbed->options->instances; instance++)
-        json_array_append_new(ids, json_integer(testbed->instances[instance].id));
-    const struct services_wait wait = {
-        .ids = ids, .until_us = until_us, .struck_us = testbed->fired_us, .only_exits = !until_us};
-    struct service_results results = services_wait(&testbed->ensemble, &wait);
-    json_decref(ids);
-    if (results.n == 0) testbed_fail(testbed, EXIT_NO_ENSEMBLE, xstrdup("the ensemble has stopped"));
-
-    for (size_t i = 0; i < results.n && !j->message; i++) {
-        const struct service_result *result = &results.all[i];
-        if (result->exit == EXIT_DONE) continue;
-
-        j->instance = testbed_instance_of(testbed, result->id);
-        j->message = xstrdup(result->text);
-        j->output = result->output ? xstrdup(result->output) : NULL;
-        if (result->finding >= FINDING_CRASHED)
-            j->kind = JUDGED_EXITED;
-        else if (result->finding == FINDING_CHECK_FAILED)
-            j->kind = JUDGED_CHECK;
-        else if (result->finding != FINDING_NO_EVIDENCE)
-            j->kind = JUDGED_ABSENT;
-        else
-            testbed_fail(testbed, EXIT_NO_ENSEMBLE, xstrdup(result->text));
-    }
-    service_results_free(&results);
-}
+/* --- exits --- */
 
 /* Judges an instance that has ended. `wait services` accepts an exit with 0 that no lost connection precedes. */
 static void take_exit(struct testbed *testbed, int instance, struct trial_judgement *j)
 {
+    testbed->driver->take_verdict(testbed, 0, j);
+
     /* If --lazy accepts the exit, the check and the other instances still count. */
     bool is_lazy = testbed->options->service.spec.is_lazy;
-    take_verdict(testbed, is_lazy ? clock_us() + (testbed->options->within_ms * US_PER_MS) : 0, j);
+    if (is_lazy && !j->message && !testbed->problem)
+        testbed->driver->take_verdict(testbed, testbed_now_us(testbed) + (testbed->options->within_ms * US_PER_MS), j);
     if (j->message) return;
 
     j->kind = is_lazy ? JUDGED_FINISHED : JUDGED_EXITED;
     j->instance = instance;
-
-    json_t *ids = json_pack("[I]", (json_int_t)testbed->instances[instance].id);
-    json_t *listing = services_list(&testbed->ensemble, ids);
-    const json_t *service = json_array_get(FIELD(listing, result_line, services), 0);
-    const json_t *events = FIELD(service, status_service, events);
-    const json_t *exit = json_array_get(events, json_array_size(events) - 1);
-    struct bytes b = {0};
-    service_put_event(&b, exit);
-    bytes_printf(&b, ".");
-    service_put_output(&b, service, exit);
-    j->message = bytes_text(&b);
-    json_decref(listing);
-    json_decref(ids);
+    j->message = testbed->driver->describe_exit(testbed, instance);
 }
 
 static void take_age(const struct testbed *testbed, struct trial_judgement *j)
@@ -107,13 +69,13 @@ static void take_age(const struct testbed *testbed, struct trial_judgement *j)
     bool is_exit = j->kind == JUDGED_EXITED || j->kind == JUDGED_FINISHED;
     for (int instance = 1; instance <= testbed->options->instances; instance++)
         if (!is_exit || instance == j->instance)
-            j->age_us = later(j->age_us, clock_us() - testbed->instances[instance].started_us);
+            j->age_us = later(j->age_us, testbed_now_us(testbed) - testbed->instances[instance].started_us);
 }
 
 /* Takes the next look. Returns false if the testbed has failed, or if an instance has ended. */
 static bool look(struct sampler *s, struct trial_judgement *j)
 {
-    if (!sampler_look(s)) return false;
+    if (!s->testbed->driver->look(s)) return false;
     if (!s->ended) return true;
 
     take_exit(s->testbed, s->ended, j);
@@ -123,7 +85,7 @@ static bool look(struct sampler *s, struct trial_judgement *j)
 
 /* --- before a fault --- */
 
-void trial_await_calm(struct sampler *s, int64_t patience_us, struct routine *routine, struct trial_judgement *j)
+static void await_steady(struct sampler *s, int64_t patience_us, struct routine *routine, struct trial_judgement *j)
 {
     for (int64_t until_us = 0;;) {
         if (sampler_is_complete(s)) {
@@ -138,6 +100,34 @@ void trial_await_calm(struct sampler *s, int64_t patience_us, struct routine *ro
         }
         if (!look(s, j)) return;
     }
+}
+
+void trial_await_calm(struct sampler *s, struct routine *routine, struct trial_judgement *j)
+{
+    await_steady(s, LATER_PATIENCE_US, routine, j);
+}
+
+void trial_await_recovery(struct sampler *s, const struct usual_requests *usual, struct routine *routine,
+                          struct trial_judgement *j)
+{
+    trial_await_calm(s, routine, j);
+    if (j->message || s->testbed->problem || !routine_limit_requests(routine, usual, routine)) return;
+
+    /* The wait ends early if all unusual requests have stopped. */
+    int64_t until_us = s->at_us + NEW_REQUESTS_US;
+    for (bool has_unusual = true; has_unusual && s->at_us < until_us;) {
+        if (!look(s, j)) return;
+        struct routine now = sampler_routine(s);
+        has_unusual = routine_limit_requests(routine, usual, &now);
+        routine_free(&now);
+    }
+
+    /* The state can have changed meanwhile, so the routine is taken again. */
+    struct routine lasting = *routine;
+    *routine = (struct routine){0};
+    trial_await_calm(s, routine, j);
+    routine_limit_requests(routine, usual, &lasting);
+    routine_free(&lasting);
 }
 
 static int64_t age_at_look(const struct sampler *s)
@@ -159,7 +149,7 @@ static bool shows_life(const struct sampler *s, const struct routine *now, int64
 void trial_await_start(struct sampler *s, int64_t age_us, struct routine *routine, struct trial_judgement *j)
 {
     struct testbed *testbed = s->testbed;
-    int64_t until_us = clock_us() + ROUTINE_US + (testbed->options->within_ms * US_PER_MS), traffic_us = 0;
+    int64_t until_us = testbed_now_us(testbed) + ROUTINE_US + (testbed->options->within_ms * US_PER_MS), traffic_us = 0;
     for (bool has_begun = false; !has_begun;) {
         if (!look(s, j)) return;
         if (!sampler_is_complete(s) || age_at_look(s) < age_us) continue;
@@ -169,7 +159,7 @@ void trial_await_start(struct sampler *s, int64_t age_us, struct routine *routin
         routine_free(&now);
     }
 
-    trial_await_calm(s, START_PATIENCE_US, routine, j);
+    await_steady(s, START_PATIENCE_US, routine, j);
     if (routine->is_steady && !routine_is_empty(routine))
         testbed->start_took_us = later(testbed->start_took_us, age_at_look(s) - ROUTINE_US - REACTION_US);
 }
@@ -180,16 +170,18 @@ void trial_await_start(struct sampler *s, int64_t age_us, struct routine *routin
 struct waiting {
     int64_t began_us;
     int64_t settled_us; /* the last moment at which a session or a restart was pending */
-    int64_t present_us; /* the first look since which the last sample has had no difference; 0 if it has one */
+    int64_t reads_us;   /* the look since which a read shows that the service polls, or 0 */
+    struct back_time back;
 };
 
 /* Compares the last seconds with the earlier routine, and stores the result in *j. */
-static void compare(const struct sampler *s, const struct routine *before, struct trial_judgement *j)
+static void compare(const struct strike *strike, struct trial_judgement *j)
 {
+    const struct sampler *s = strike->sampler;
     free(j->differences.all);
     routine_free(&j->after);
     j->after = sampler_routine(s);
-    j->differences = routine_compare(before, &j->after, s->testbed->options->service.spec.is_lazy);
+    j->differences = routine_compare(strike->routine, &j->after, s->testbed->options->service.spec.is_lazy);
 
     /* The counts of the servers can become too coarse between the two routines. */
     size_t kept = 0;
@@ -198,6 +190,7 @@ static void compare(const struct sampler *s, const struct routine *before, struc
         if (!is_unknown) j->differences.all[kept++] = j->differences.all[i];
     }
     j->differences.n = kept;
+    j->has_polled_watch = watches_excuse_polled(s, &strike->fired, &j->differences);
 }
 
 static void keep_certain(struct routine_differences *d)
@@ -216,64 +209,99 @@ static bool has_young_surplus(const struct routine_differences *d)
     return false;
 }
 
-static void note_presence(struct waiting *w, const struct sampler *s, const struct routine_differences *d)
-{
-    bool differs = false;
-    for (size_t i = 0; i < d->n; i++) differs |= d->all[i].is_present;
-    if (differs)
-        w->present_us = 0;
-    else if (!w->present_us)
-        w->present_us = s->at_us;
-}
-
 /* The check gets the same time with and without a fault. */
 static void run_check(struct sampler *s, struct trial_judgement *j)
 {
-    take_verdict(s->testbed, clock_us() + later(s->testbed->options->within_ms * US_PER_MS, VERDICT_LEAST_US), j);
+    struct testbed *t = s->testbed;
+    t->driver->take_verdict(t, testbed_now_us(t) + later(t->options->within_ms * US_PER_MS, VERDICT_LEAST_US), j);
     sampler_skip_gap(s);
 }
 
-/* Returns true if the wait is over after this look. */
-static bool judge_look(struct sampler *s, const struct drill_fault *fault, struct waiting *w, struct trial_judgement *j)
+/* The samples are older than a check that has failed. So its differences come from a further routine. */
+static void compare_after_check(const struct strike *strike, struct trial_judgement *j)
 {
-    const struct drill_options *options = s->testbed->options;
+    struct sampler *s = strike->sampler;
+    j->differences.n = 0;
+    sampler_restart(s);
+    while (!sampler_is_complete(s))
+        if (!s->testbed->driver->look(s) || s->ended) return;
+
+    compare(strike, j);
+    keep_certain(&j->differences);
+    j->is_changing = s->is_unsettled || (strike->routine->is_steady && !j->after.is_steady);
+}
+
+/* Returns the end of the wait for the routine. */
+static int64_t find_limit_us(const struct strike *strike, const struct waiting *w, const struct trial_judgement *j)
+{
+    int64_t within_us = strike->testbed->options->within_ms * US_PER_MS;
+    int64_t until_us = later(w->settled_us + within_us, j->checked_us + ROUTINE_US);
+
+    /* A service that polls gets a whole period of this length, in which its read can come at any time. */
+    bool lacks_watch = false;
+    for (const struct routine_difference *d = j->differences.all; d < j->differences.all + j->differences.n; d++)
+        lacks_watch |= d->item->rule == RULE_WATCH || d->item->rule == RULE_WATCHERS;
+    if (lacks_watch && strike->fired.n > 0) {
+        int64_t reads_us = w->reads_us ? w->reads_us : strike->sampler->at_us;
+        until_us = later(until_us, later(reads_us, j->checked_us) + later(within_us, ROUTINE_US));
+    }
+
+    return has_young_surplus(&j->differences) ? until_us + ROUTINE_US : until_us;
+}
+
+/* Moves the time from which --within counts, while a session or a restart is pending. */
+static void follow_pending(const struct sampler *s, struct waiting *w)
+{
     int64_t settle_until_us = w->began_us + (SETTLE_TIMEOUTS * later(s->timeout_us, SETTLE_TIMEOUT_LEAST_US));
     if (s->is_unsettled && s->at_us < settle_until_us) w->settled_us = later(w->settled_us, s->at_us);
 
     /* A process that --restart has started needs about as long as the first one did. */
     if (s->restarted_us > w->began_us)
         w->settled_us = later(w->settled_us, s->restarted_us + s->testbed->start_took_us);
+}
+
+/* Returns true if the wait is over after this look. */
+static bool judge_look(const struct strike *strike, struct waiting *w, struct trial_judgement *j)
+{
+    struct sampler *s = strike->sampler;
+    struct testbed *t = strike->testbed;
+    const char *title = strike->trial->fault->title;
     if (s->at_us < w->settled_us + REACTION_US) {
-        testbed_report_step("%s: waiting until each session is back or has expired", fault->title);
+        testbed_report_step(t, "%s: waiting until each session is back or has expired", title);
         return false;
+    }
+
+    /* The reads that the event itself causes are over by now. A lost one is repeated after the reconnect. */
+    if (strike->fired.n > 0 && !w->reads_us && s->at_us >= w->settled_us + ROUTINE_US) {
+        w->reads_us = s->at_us;
+        s->follows_reads = true;
     }
 
     /* A routine also lasts for the time in which exits are watched. */
     if (!sampler_is_complete(s)) {
-        testbed_report_step("%s: watching the service", fault->title);
+        testbed_report_step(t, "%s: watching the service", title);
         return false;
     }
 
     /* A further sample follows the check, which can make the service restore or lose a part of its routine. */
-    if (options->service.spec.check && !j->checked_us) {
-        testbed_report_step("%s: waiting for the check", fault->title);
+    if (t->options->service.spec.check && !j->checked_us) {
+        testbed_report_step(t, "%s: waiting for the check", title);
         run_check(s, j);
-        j->checked_us = clock_us();
-        return j->message || s->testbed->problem;
+        j->checked_us = testbed_now_us(t);
+        return j->message || t->problem;
     }
     if (s->samples[s->n_samples - 1].at_us <= j->checked_us) return false;
 
-    int64_t until_us = later(w->settled_us + (options->within_ms * US_PER_MS), j->checked_us + ROUTINE_US);
-    if (has_young_surplus(&j->differences)) until_us += ROUTINE_US;
+    int64_t until_us = find_limit_us(strike, w, j);
     if (j->differences.n > 0 && (s->at_us < until_us || s->samples[0].at_us <= j->checked_us)) {
         const struct routine_item *item = j->differences.all[0].item;
-        testbed_report_step("%s: waiting for the routine (%s%s%s)", fault->title, routine_rule_name(item->rule),
+        testbed_report_step(t, "%s: waiting for the routine (%s%s%s)", title, routine_rule_name(item->rule),
                             *item->key ? " " : "", item->key);
         return false;
     }
 
-    testbed_report_step("%s: waiting for the verdict", fault->title);
-    take_verdict(s->testbed, j->checked_us ? 0 : later(until_us, clock_us() + VERDICT_LEAST_US), j);
+    testbed_report_step(t, "%s: waiting for the verdict", title);
+    t->driver->take_verdict(t, j->checked_us ? 0 : later(until_us, testbed_now_us(t) + VERDICT_LEAST_US), j);
     keep_certain(&j->differences);
     if (!j->message && j->differences.n > 0) j->kind = JUDGED_ROUTINE;
     return true;
@@ -291,27 +319,40 @@ static void take_hang(const struct sampler *s, const struct routine *before, str
     j->message = xstrdup("a session has reconnected, and has then sent no ping or request.");
 }
 
-struct trial_judgement trial_judge(struct sampler *s, const struct drill_fault *fault, const struct routine *before)
+struct trial_judgement trial_judge(const struct strike *strike)
 {
+    struct sampler *s = strike->sampler;
+    struct testbed *t = strike->testbed;
+
     /* A new process needs about as long as the first one did. */
-    struct waiting w = {.began_us = clock_us()};
-    w.settled_us = w.began_us + (fault->strikes == STRIKES_PROCESS ? s->testbed->start_took_us : 0);
+    struct waiting w = {.began_us = testbed_now_us(t)};
+    w.settled_us = w.began_us + (strike->trial->fault->strikes == STRIKES_PROCESS ? t->start_took_us : 0);
 
     struct trial_judgement j = {0};
     sampler_restart(s);
     while (look(s, &j)) {
-        if (s->n_samples > 0) {
-            compare(s, before, &j);
-            note_presence(&w, s, &j.differences);
-        }
-        if (judge_look(s, fault, &w, &j)) break;
-    }
+        follow_pending(s, &w);
 
-    if (s->hung_us > w.began_us) take_hang(s, before, &j);
-    if (j.kind != JUDGED_ROUTINE) j.differences.n = 0;
-    j.waited_us = clock_us() - w.began_us;
-    j.back_us = w.present_us ? w.present_us - w.began_us : j.waited_us;
-    take_age(s->testbed, &j);
+        /* The recovery of a new process replaces that of the previous one. */
+        if (s->restarted_us == s->at_us) back_time_end(&w.back);
+        if (s->n_samples > 0) {
+            compare(strike, &j);
+            back_time_take(&w.back, &j.differences, s->at_us, s->at_us < w.settled_us + REACTION_US);
+        }
+        if (judge_look(strike, &w, &j)) break;
+    }
+    s->follows_reads = false;
+
+    if (s->hung_us > w.began_us) take_hang(s, strike->routine, &j);
+    take_age(t, &j);
+    if (j.kind == JUDGED_CHECK && !s->ended)
+        compare_after_check(strike, &j);
+    else if (j.kind != JUDGED_ROUTINE)
+        j.differences.n = 0;
+
+    int64_t back_us = back_time_end(&w.back);
+    j.waited_us = testbed_now_us(t) - w.began_us;
+    j.back_us = back_us ? back_us - w.began_us : j.waited_us;
     return j;
 }
 
@@ -423,7 +464,9 @@ void trial_control(struct sampler *s, const struct routine *before, const struct
         struct calm_window *window = &run->windows[run->n++];
         *window = (struct calm_window){age_at_look(s), sampler_routine(s)};
         bool all_vary = follow_suspects(&j->differences, before, &window->routine, spec->is_lazy, behaviours);
-        if (all_vary || window->age_us >= needed_age_us(run, j)) break;
+
+        /* A failed check is compared at the same age, whatever its differences do. */
+        if ((all_vary && j->kind == JUDGED_ROUTINE) || window->age_us >= needed_age_us(run, j)) break;
     } while (look(s, calm));
     free(behaviours);
 
@@ -432,5 +475,5 @@ void trial_control(struct sampler *s, const struct routine *before, const struct
 
     /* The check itself can cause an exit. */
     if (j->kind == JUDGED_EXITED && !calm->message && !s->testbed->problem)
-        trial_watch_exits(s, clock_us() + ROUTINE_US, calm);
+        trial_watch_exits(s, testbed_now_us(s->testbed) + ROUTINE_US, calm);
 }

@@ -19,7 +19,9 @@ struct trial_judgement {
     char *message; /* about that instance, as service_put_verdict() words it; or NULL */
     char *output;  /* the end of the output of the process that has exited, or of the failed check; or NULL */
 
-    bool has_polled_watch; /* the routine is back, except for a watch whose path the service polls */
+    bool has_polled_watch;    /* the routine is back, except for a watch whose path the service polls */
+    bool has_further_session; /* the same, except for a session that a repetition of the fault has excused */
+    bool is_changing;         /* after a failed check: the sessions, znodes or watches were not yet steady */
     struct routine after;
     struct routine_differences differences; /* the certain ones; they borrow from both routines */
     int64_t back_us;                        /* from the end of the fault until the routine was back */
@@ -30,16 +32,21 @@ struct trial_judgement {
 
 void trial_judgement_free(struct trial_judgement *j);
 
-/* Replaces *routine when the last seconds are steady, or when patience_us has passed without that. An exit ends the
+/* Replaces *routine when the last seconds are steady, or after a further routine without that. An exit ends the
  * wait, and is stored in *j. A failure of the testbed ends each function of this file. */
-void trial_await_calm(struct sampler *s, int64_t patience_us, struct routine *routine, struct trial_judgement *j);
+void trial_await_calm(struct sampler *s, struct routine *routine, struct trial_judgement *j);
+
+/* Does the same after a fault. Regular requests can belong to the recovery. So unusual ones are expected only if they
+ * continue through two further routines, for which it waits. */
+void trial_await_recovery(struct sampler *s, const struct usual_requests *usual, struct routine *routine,
+                          struct trial_judgement *j);
 
 /* Does the same for a service that has just become ready. It waits until the service has this age and, unless it is
  * lazy, for at most --within until it has a lasting session or regular requests. */
 void trial_await_start(struct sampler *s, int64_t age_us, struct routine *routine, struct trial_judgement *j);
 
 /* Waits after a fault until the service has survived or failed. The caller calls trial_judgement_free(). */
-struct trial_judgement trial_judge(struct sampler *s, const struct drill_fault *fault, const struct routine *before);
+struct trial_judgement trial_judge(const struct strike *strike);
 
 /* Watches the instances until this time, and at least for one look. An exit is stored in *j. */
 void trial_watch_exits(struct sampler *s, int64_t until_us, struct trial_judgement *j);

@@ -8,7 +8,7 @@
 #include "base/text/typed.h"
 #include "control/request_trace.h"
 #include "launcher/cluster/cluster_status.h"
-#include "launcher/znodes/fire_watches.h"
+#include "launcher/tools/drill/fire_watches.h"
 #include "os/clock.h"
 #include "wire/proto.h"
 
@@ -16,19 +16,12 @@
 
 enum { POLL_MS = 50 };
 
-/* op: the read of a session, or 0 */
-static uint64_t key_of(int64_t session, int32_t op, struct slice path)
+static uint64_t key_of_write(struct slice path)
 {
-    return hash_bytes(hash_u64(hash_u64((uint64_t)session) + (uint64_t)op), path.p, (size_t)path.len);
+    return hash_bytes(0, path.p, (size_t)path.len);
 }
 
-/* Returns the key of the read that shows what a watch reports. */
-static uint64_t key_of_watch(const struct usage_item *watch)
-{
-    return key_of(watch->session, watch->type == WATCH_KIND_CHILD ? OP_GET_CHILDREN : OP_GET_DATA, watch->text);
-}
-
-/* Adds the key of each read since a mark, and key_of(0, 0, path) for each request that has changed a znode or relies on
+/* Adds the key of each read since a mark, and key_of_write() for each request that has changed a znode or relies on
  * its version. Returns false if some of the latter may be missing. */
 static bool find_touched(struct map *touched, const struct sampler *s, const char *mark)
 {
@@ -43,9 +36,9 @@ static bool find_touched(struct map *touched, const struct sampler *s, const cha
         struct usage_part part;
         for (struct slice rest = counter->text; usage_part_next(&rest, counter->type, &part);) {
             bool writes = part.type == OP_SET_DATA || part.type == OP_DELETE || part.type == OP_CHECK;
-            bool reads = part.type == OP_GET_DATA || part.type == OP_EXISTS || part.type == OP_GET_CHILDREN;
-            if (reads) map_put(touched, key_of(counter->session, part.type, part.path), touched);
-            if (writes) map_put(touched, key_of(0, 0, part.path), touched);
+            uint64_t read = sampler_key_of_read(counter->session, part.type, part.path);
+            if (read) map_put(touched, read, touched);
+            if (writes) map_put(touched, key_of_write(part.path), touched);
             if (writes && (counter->flags & USAGE_SHORTENED)) is_complete = false;
         }
     }
@@ -62,7 +55,8 @@ static bool shows_children(const struct usage_list *recursive, struct slice path
     return false;
 }
 
-struct usage_list watches_to_fire(const struct sampler *s, const char *pattern)
+/* Sets *is_limited as watches_are_limited() describes. */
+static struct usage_list choose_watches(const struct sampler *s, const char *pattern, bool *is_limited)
 {
     struct usage_list chosen = {0}, recursive = {0};
     usage_each(watch, &s->watches) {
@@ -79,9 +73,15 @@ struct usage_list watches_to_fire(const struct sampler *s, const char *pattern)
         if (!(watch->flags & USAGE_ON_PERSISTENT) || path_is_within(watch->text, SLICE_OF("/zookeeper"))) continue;
 
         /* A new version of the data would break the next conditional write of the service. */
-        bool is_written = !is_complete || map_get(&touched, key_of(0, 0, watch->text));
-        bool is_harmful = watch->type == WATCH_KIND_CHILD ? shows_children(&recursive, watch->text) : is_written;
-        if (!is_harmful) usage_list_add(&chosen, *watch);
+        bool is_on_children = watch->type == WATCH_KIND_CHILD;
+        bool is_harmful = is_on_children ? shows_children(&recursive, watch->text)
+                                         : map_get(&touched, key_of_write(watch->text)) != NULL;
+        if (is_harmful) continue;
+
+        if (is_on_children || is_complete)
+            usage_list_add(&chosen, *watch);
+        else
+            *is_limited = true;
     }
 
     bytes_free(&own);
@@ -90,17 +90,25 @@ struct usage_list watches_to_fire(const struct sampler *s, const char *pattern)
     return chosen;
 }
 
-static void mark_events(struct testbed *t)
+struct usage_list watches_to_fire(const struct sampler *s, const char *pattern)
 {
-    char *why = NULL;
-    if (request_mark_set(t->ensemble.cluster.dir, EVENTS_MARK, &why) != 0) testbed_fail(t, EXIT_NO_ENSEMBLE, why);
+    bool is_limited = false;
+    return choose_watches(s, pattern, &is_limited);
+}
+
+bool watches_are_limited(const struct sampler *s)
+{
+    bool is_limited = false;
+    struct usage_list chosen = choose_watches(s, NULL, &is_limited);
+    usage_list_free(&chosen);
+    return is_limited;
 }
 
 size_t watches_trigger(struct testbed *t, struct usage_list *watches)
 {
     size_t n_selected = watches->n;
-    mark_events(t);
-    t->fired_us = clock_us();
+    char *why = NULL;
+    if (request_mark_set(t->ensemble.cluster.dir, EVENTS_MARK, &why) != 0) testbed_fail(t, EXIT_NO_ENSEMBLE, why);
 
     /* `new-addresses` changes the connect string. */
     json_t *status = cluster_handle_status(&t->ensemble);
@@ -121,9 +129,7 @@ static json_t *find_excused(const struct sampler *s, const struct usage_list *fi
 
         struct bytes pattern = {0};
         path_words_put(&pattern, watch->text);
-        bool must_return = watch->session == lost || map_get(&touched, key_of_watch(watch));
-        if (watch->type == WATCH_KIND_DATA)
-            must_return |= map_get(&touched, key_of(watch->session, OP_EXISTS, watch->text)) != NULL;
+        bool must_return = watch->session == lost || map_get(&touched, sampler_key_of_watch(watch));
         if (must_return) usage_list_add(due, *watch);
         if (!must_return) json_object_set_new_nocheck(excused, bytes_text(&pattern), json_true());
 
@@ -163,28 +169,24 @@ void watches_await_reads(const struct sampler *s, struct usage_list *fired, int6
  */
 static json_t *find_polled(const struct sampler *s, const struct usage_list *due)
 {
-    struct map present = {0}, touched = {0};
-    usage_each(watch, &s->watches) map_put(&present, key_of_watch(watch), &present);
-    mark_events(s->testbed);
-    poll(NULL, 0, ROUTINE_US / US_PER_MS);
-    find_touched(&touched, s, EVENTS_MARK);
+    struct map present = {0};
+    usage_each(watch, &s->watches) map_put(&present, sampler_key_of_watch(watch), &present);
 
     json_t *polled = json_object();
     usage_each(watch, due) {
-        if (map_get(&present, key_of_watch(watch))) continue;
+        if (map_get(&present, sampler_key_of_watch(watch))) continue;
         struct bytes pattern = {0};
         path_words_put(&pattern, watch->text);
-        bool are_polled =
-            map_get(&touched, key_of_watch(watch)) && !json_is_false(json_object_get(polled, bytes_text(&pattern)));
+        bool are_polled = map_get(&s->reads, sampler_key_of_watch(watch)) &&
+                          !json_is_false(json_object_get(polled, bytes_text(&pattern)));
         json_object_set_new_nocheck(polled, bytes_text(&pattern), json_boolean(are_polled));
         bytes_free(&pattern);
     }
-    map_free(&touched);
     map_free(&present);
     return polled;
 }
 
-void watches_excuse_polled(const struct sampler *s, const struct usage_list *due, struct routine_differences *d)
+bool watches_excuse_polled(const struct sampler *s, const struct usage_list *due, struct routine_differences *d)
 {
     json_t *polled = NULL;
     size_t kept = 0;
@@ -194,6 +196,9 @@ void watches_excuse_polled(const struct sampler *s, const struct usage_list *due
         if (is_watch && !polled && due->n > 0) polled = find_polled(s, due);
         if (!is_watch || !json_is_true(json_object_get(polled, item->key))) d->all[kept++] = d->all[i];
     }
+
+    bool has_removed = kept < d->n;
     d->n = kept;
     json_decref(polled);
+    return has_removed;
 }

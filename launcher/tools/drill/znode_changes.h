@@ -8,6 +8,9 @@
  * caller calls usage_list_free(). */
 struct usage_list watches_to_fire(const struct sampler *s, const char *pattern);
 
+/* Returns true if watches_to_fire() omits a watch, only because the servers could not count each path of the writes. */
+bool watches_are_limited(const struct sampler *s);
+
 /* Fires these watches, and removes those that watches_fire() omits. Returns their number. */
 size_t watches_trigger(struct testbed *t, struct usage_list *watches);
 
@@ -15,8 +18,9 @@ size_t watches_trigger(struct testbed *t, struct usage_list *watches);
  * because a cache can set its watch again much later. lost: a session whose read was lost, or 0. */
 void watches_await_reads(const struct sampler *s, struct usage_list *fired, int64_t lost, struct routine *routine);
 
-/* A session that still reads the data or the children without its watch polls them, and sees each change. Waits for
- * such reads, and removes the differences of these watches. due: the result of watches_await_reads(). */
-void watches_excuse_polled(const struct sampler *s, const struct usage_list *due, struct routine_differences *d);
+/* A session that still reads what its missing watch would report polls the path, and finds each change. Removes the
+ * differences of such watches, by the reads that the sampler has followed. due: the result of watches_await_reads().
+ * Returns true if it has removed one. */
+bool watches_excuse_polled(const struct sampler *s, const struct usage_list *due, struct routine_differences *d);
 
 #endif

@@ -1,4 +1,4 @@
-"""Tests `drill` with real services. tests/unit/launcher/tools/check_routine.c has the rules of the routine."""
+"""Tests `drill` with real services. In tests/unit/launcher/tools, check_routine.c has the rules of the routine, and check_drill_lane.c those of time."""
 import json
 import os
 import pathlib
@@ -189,11 +189,13 @@ class Faults(Case):
         self.assertEqual(self.folders(), [])
 
     def test_each_rule_of_the_routine_finds_its_defect(self) -> None:
-        found = self.side_by_side(lambda: self.differences("session-expired", *service("registers-once")),
-                                  lambda: self.differences("quick-restart", *service("adopts")),
-                                  lambda: self.differences("leader-dies", *service("watches-once")),
-                                  lambda: self.differences("rolling-restart", *service("leaks")),
-                                  lambda: self.differences("reply-lost:set /orders", *service("dead-thread")))
+        *found, once = self.side_by_side(lambda: self.differences("session-expired", *service("registers-once")),
+                                         lambda: self.differences("quick-restart", *service("adopts")),
+                                         lambda: self.differences("leader-dies", *service("watches-once")),
+                                         lambda: self.differences("session-expired", "--within", "2s", *service("leaks")),
+                                         lambda: self.differences("reply-lost:set /orders", *service("dead-thread")),
+                                         lambda: self.drill("--only", "session-expired", "--within", "2s", *service("opens-once")))
+        self.assertRegex(once["end"]["notes"][0], "further session.*0x")
         self.assertEqual(found, [[("ephemerals", "/members", 1, 0)], [("ephemerals", "/members", 1, 0)], [("watch", "/config", 1, 0)],
                                  [("sessions", None, 1, 2)], [("writers", "/orders", 1, 0), ("senders", None, 1, 0)]])
 
@@ -283,14 +285,12 @@ class Faults(Case):
         self.assertEqual((ignored["result"], restarted["survived"], lazy["survived"]), ("survived", 3, 1))
 
     def test_what_also_happens_without_a_fault_is_no_failure(self) -> None:
-        ends = ["--lazy", "--only", "outage", "--", sys.executable, "-c", "import time; time.sleep(8); exit(5)"]
         once = ["--lazy", "--only", "leader-dies", "--within", "1s", "--check", 'mkdir "$TMPDIR/once"', "--", *IDLE]
-        warm, ended, unrepeatable = self.side_by_side(
+        warm, unrepeatable = self.side_by_side(
             lambda: self.drill("--only", "leader-dies", "--within", "6s", *service("warms-up"))["leader-dies"],
-            lambda: self.drill(*ends, code=4), lambda: self.drill(*once, code=4))
+            lambda: self.drill(*once, code=4))
         self.assertEqual((warm["result"], warm["dropped"][0]["path"]), ("survived", "/cache"))
-        self.assertEqual((ended["outage"]["result"], ended["end"]["failed"]), ("omitted", 0))
-        self.assertIn("`explore`", ended["end"]["error"])
+        self.assertIn("`explore`", unrepeatable["end"]["error"])
         self.assertEqual(unrepeatable["leader-dies"]["result"], "omitted")
 
     def test_the_check_decides_and_a_failure_gets_a_fresh_start(self) -> None:

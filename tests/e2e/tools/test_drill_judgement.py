@@ -5,15 +5,17 @@ import os
 import pathlib
 import re
 import shlex
+import signal
 import subprocess
 import sys
+import xml.etree.ElementTree
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 import harness
 import launcher_case
 import needs
-from ensemble import program
+from ensemble import program, wait_for
 from service_case import IDLE
 from transcript_player import TOP
 
@@ -50,7 +52,7 @@ class Testbed(Case):
         look = ('import json, os, pathlib as p, sys; sys.exit(json.dumps([not os.listdir(os.environ["PSEUDO_CLUSTER_SHARED"]), '
                 '*(f.stat().st_mode & 1 for v in ("TMPDIR", "PSEUDO_CLUSTER_SHARED") for f in (p.Path(os.environ[v]), *list(p.Path(os.environ[v]).parents)[:2]))]))')
         error = self.drill("frozen", "--keep", "--", sys.executable, "-c", look, code=4)["end"]["error"]
-        self.assertIn("| " + json.dumps([True] + [1] * 6), error)
+        self.assertIn("| " + json.dumps([True] + [int(os.geteuid() == 0)] * 6), error)
         (kept,) = pathlib.Path(self.folder).glob("pseudo-cluster-*")
         self.assertEqual(sorted(os.listdir(kept / "tmp")), ["1", "shared"])
 
@@ -58,6 +60,26 @@ class Testbed(Case):
         # The first instance is never ready, so only a wait for both finds the exit of the second one.
         error = self.drill("frozen", "--instances", "2", "--", "sh", "-c", "[ $PSEUDO_CLUSTER_INSTANCE = 1 ] && read -r _", code=4)["end"]["error"]
         self.assertIn("instance-2 exited", error)
+
+    def test_an_instance_that_exits_after_it_was_ready_ends_the_start(self) -> None:
+        # The check of the second instance never succeeds. Its third run makes the first instance exit.
+        os.mkfifo(os.path.join(self.folder, "exit"))
+        check = "[ $PSEUDO_CLUSTER_INSTANCE = 1 ] && exit; echo >>checks; [ $(wc -l <checks) != 3 ] || echo >exit; false"
+        command = "[ $PSEUDO_CLUSTER_INSTANCE = 2 ] || exec <exit; read -r _; exit 3"
+        error = self.drill("frozen", "--instances", "2", "--lazy", "--timeout", "1h", "--check", check, "--", "sh", "-c", command, code=4)["end"]["error"]
+        self.assertIn("instance-1 exited with 3", error)
+
+    def test_the_folders_outlast_the_service_if_the_supervisor_is_killed(self) -> None:
+        started, saved = (pathlib.Path(self.folder, name) for name in ("started", "saved"))
+        command = """trap 'sleep 0.5; touch "$TMPDIR/state" && touch saved; exit' TERM; echo "$PSEUDO_CLUSTER_DIR" >part; mv part started; read -r _"""
+        drill = subprocess.Popen([program("pseudo-cluster"), "drill", "--lazy", "--", "sh", "-c", command], cwd=self.folder, env=self.env,
+                                 stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        self.addCleanup(drill.kill)
+        wait_for("the service", started.exists)
+        os.kill(self.status(started.read_text().strip())["supervisor"], signal.SIGKILL)
+
+        self.assertNotEqual(drill.wait(self.limit), 0)
+        self.assertEqual((saved.exists(), list(pathlib.Path(self.folder).glob("pseudo-cluster-*"))), (True, []))
 
 
 @harness.slow
@@ -68,9 +90,12 @@ class Judgement(Case):
             return list(pool.map(lambda trial: trial(), trials))
 
     def test_results_count_and_not_attempts(self) -> None:
-        refused, orphan, idle = self.side_by_side(lambda: self.drill("session-expired", "--within", "6s", *service("loses-password"), code=1)["session-expired"],
-                                                  lambda: self.drill("leader-dies", *service("lacks-parent")),
-                                                  lambda: self.ok(None, "drill", "--only", "leader-dies", *service("on-demand")).splitlines())
+        refused, orphan, idle, empty = self.side_by_side(
+            lambda: self.drill("session-expired", "--within", "6s", *service("loses-password"), code=1)["session-expired"],
+            lambda: self.drill("leader-dies", *service("lacks-parent")),
+            lambda: self.ok(None, "drill", "--only", "leader-dies", *service("on-demand")).splitlines(),
+            lambda: self.drill("session-expired", *service("forgets-address"), code=1)["session-expired"])
+        self.assertEqual([(d["rule"], d["path"]) for d in empty["differences"]], [("data", "/worker")])
         self.assertEqual([(d["rule"], d["path"]) for d in refused["differences"]], [("results", "set /offsets")])
         self.assertIn("NoAuth", refused["summary"])
         self.assertIn("`multi /app/member`", orphan["routine"]["idle"])
@@ -97,6 +122,30 @@ class Judgement(Case):
         self.assertEqual([(d["rule"], d["found"]) for d in loaded["differences"]], [("ephemerals", 0)])
         self.assertEqual((spared["instance"], shlex.split(spared["again"])[2:6]), (2, ["--only", "frozen", "--skip", "frozen:1"]))
 
+    def test_each_format_has_the_notes(self) -> None:
+        faults = "session-expired,reply-lost,request-lost,new-addresses"
+        reports = ["--junit", "j.xml", "--report", "r.html", "--load", "echo refused; exit 7", *service("noisy")]
+        others = ("leader-dies,session-expired,quick-restart,rolling-restart,server-down,outage,cut-off,frozen,start-in-outage,second-outage,"
+                  "start-without-name,znode-changes,read-lost")
+        lines, tap, idle, unstarted = self.side_by_side(
+            lambda: self.drill(faults, *reports), lambda: self.pc(None, "drill", "--tap", "--only", "leader-dies", *service("noisy")),
+            lambda: self.objects(None, "drill", "--skip", others, "--lazy", "--load", "true", "--", *IDLE),
+            lambda: self.drill("leader-dies", "--lazy", "--load", "./missing", "--", *IDLE, code=4))
+
+        notes = lines["end"]["notes"]
+        for note, pattern in zip(notes, ["reply-lost.*request-lost.*--load.*new-addresses.*--hostnames", r"/config/\* had 1 ", "LookupError", "7: refused"], strict=True):
+            self.assertRegex(note, pattern)
+        self.assertEqual([lines["end"][key] for key in ("faults", "survived", "omitted")], [4, 1, 3])
+        self.assertEqual(xml.etree.ElementTree.parse(os.path.join(self.folder, "j.xml")).findtext(".//system-out"), "".join(f"note: {note}\n" for note in notes))
+        self.assertIn("LookupError", pathlib.Path(self.folder, "r.html").read_text(encoding="utf-8"))
+        self.assertRegex(tap[1], "\n# note: .*LookupError: eth0\n$")
+        self.assertRegex(tap[2], "(?s)LookupError.*\n1 of 1 fault survived\n$")
+
+        # The service has survived the reset, so the exit code is 0 without a tried fault.
+        self.assertEqual([(line["trial"], line["result"]) for line in idle if "trial" in line], [("reply-lost", "omitted")])
+        self.assertEqual([re.findall(r"\w+-lost|new-addresses", note) for note in idle[-1]["notes"]], [["reply-lost", "request-lost", "new-addresses"]])
+        self.assertIn("127", unstarted["end"]["error"])
+
     def test_unknown_requests_are_not_taken_for_idleness(self) -> None:
         # Apache ZooKeeper has the same file.
         uncounted = ["--setup", "touch $PSEUDO_CLUSTER_DIR/run/usage/1.uncounted", *service("lacks-parent")]
@@ -104,6 +153,7 @@ class Judgement(Case):
         self.assertIn("--check", plain["end"]["idle"])
         self.assertNotIn("--load", plain["end"]["idle"])
         self.assertNotIn("idle", checked["end"])
+        self.assertEqual(len(checked["end"]["notes"]), 1)
 
     def test_a_slow_start_or_check_gets_its_time(self) -> None:
         late_znode, late_session, _, _ = self.side_by_side(
@@ -147,38 +197,42 @@ class Judgement(Case):
             functools.partial(self.objects, None, "drill", "--within", "3s", *options, *service("warms-up"), code=code)
             for code, *options in ((1, "--only", "reply-lost"), (4, "--only", "reply-lost:create /shard-1"),
                                    (4, "--only", "reply-lost", "--skip", "reply-lost:set /offset"))))
-        aimed = ("reply-lost:create /shard-*", "omitted")
         results = [[(line["trial"], line["result"]) for line in lines if "trial" in line] for lines in (whole, one, spared)]
-        self.assertEqual(results, [[aimed, ("reply-lost", "failed")], [aimed], [aimed]])
+        self.assertEqual(results, [[("reply-lost", "failed")], [("reply-lost:create /shard-*", "omitted")], []])
 
     def test_only_a_poll_of_its_own_path_replaces_a_watch(self) -> None:
         shards, jobs = self.side_by_side(lambda: self.drill("znode-changes", *service("polls-another"), code=1),
                                          lambda: self.drill("read-lost:/jobs", *service("follows-jobs"), code=1))
         self.assertEqual([line["differences"][0]["rule"] for line in (shards["znode-changes"], jobs["read-lost"])], ["watch", "watch"])
 
-    def test_a_change_spares_a_log_and_a_poller_and_names_no_earlier_fault(self) -> None:
+    def test_a_change_keeps_the_counters_spares_a_poller_and_names_no_earlier_fault(self) -> None:
+        # The check appends to both parents after the events.
+        append = '! test -e "$TMPDIR/changed" || for parent in log queue; do pseudo-cluster cli create -s /$parent/entry- >>numbers 2>&1; done'
         log, poller, members = self.side_by_side(
-            lambda: self.drill("znode-changes", "--check", '! test -e "$TMPDIR/broken"', *service("follows-log")),
+            lambda: self.drill("znode-changes", "--check", append, *service("follows-log")),
             lambda: self.drill("znode-changes", *service("polls")),
             lambda: self.drill("leader-dies,znode-changes", "--check", '! test -e "$TMPDIR/changed"', *service("follows-log"), code=1))
         self.assertEqual([lines["znode-changes"]["result"] for lines in (log, poller, members)], ["survived", "survived", "failed"])
         self.assertIsNone(poller["znode-changes"]["back_us"])
-        self.assertEqual(log["znode-changes"]["untried_watches"], 4)
+        self.assertEqual(re.findall(r"\d{10}", pathlib.Path(self.folder, "numbers").read_text()), ["0000000001", "0000000000"])
         self.assertNotIn("kill", members["znode-changes"]["summary"])
-        self.assertIn("sequence number", members["znode-changes"]["evidence"])
 
     def test_the_explanation_fits_the_failure(self) -> None:
         degraded = "pseudo-cluster assert serving = 3 || { echo first; echo degraded; exit 7; }"
         # The first process is the oldest at its judgement, so the run without a fault is long enough for the second one.
         slow_at_first = ["--", "sh", "-c", 'mkdir first && sleep 6; exec "$@"', "sh", *service("watches-once")[1:]]
-        again, exists, check, shared = self.side_by_side(
+        again, exists, owned, replaced, check, shared = self.side_by_side(
             lambda: self.drill("session-expired,frozen", *service("twice"), code=1)["frozen"],
             lambda: self.drill("start-in-outage", "--within", "20s", *service("creates-once"), code=1)["start-in-outage"],
+            lambda: self.drill("quick-restart", *service("forgets-address"), code=1)["quick-restart"],
+            lambda: self.drill("quick-restart", "--env", "TIMEOUT=11", "--", "sh", "-c", 'mkdir data && exec "$@"', "sh", *service("watches-once")[1:], code=4)["end"]["error"],
             lambda: self.drill("leader-dies", "--lazy", "--check", degraded, "--", *IDLE, code=1)["leader-dies"],
             lambda: self.pc(None, "drill", "--only", "leader-dies,session-expired", "--within", "1s", "--setup", "echo >>setups", *slow_at_first)[1])
         self.assertIn("session-expired,frozen", shlex.split(again["again"]))
         self.assertNotIn("--ignore", again["remedy"])
-        self.assertIn("ephemeralOwner", exists["remedy"])
+        self.assertEqual(["NodeExists" in exists["remedy"], "ephemeralOwner" in exists["remedy"], "ephemeralOwner" in owned["remedy"]], [True, False, True])
+        self.assertNotIn("`", check["evidence"])
+        self.assertRegex(replaced, r"quick-restart.*\$TMPDIR")
         self.assertRegex(check["summary"], ": degraded$")
         self.assertEqual([shared.count(text) for text in ("FAIL", "--ignore /packages\n", "again:")], [2, 1, 1])
         self.assertEqual(pathlib.Path(self.folder, "setups").read_text(), "\n" * 3)  # one run without a fault serves both
@@ -186,7 +240,7 @@ class Judgement(Case):
 
 @harness.slow
 class Manual(Case):
-    def example(self, option: str, programs: dict[str, str], code: int) -> list[dict[str, Any]]:
+    def example(self, option: str, programs: dict[str, str], code: int, fault: str = "session-expired", within: str = "8s") -> list[dict[str, Any]]:
         """Runs the manual's example with this option and one fault. `programs` has the kind of service for each of its files."""
         manual = pathlib.Path(TOP, "docs", "tools", "drill.md").read_text(encoding="utf-8")
         (example,) = (block for block in re.findall(r"```sh\n(.*?)```", manual, re.S) if option in block)
@@ -195,7 +249,7 @@ class Manual(Case):
             path.write_text(f"#!/bin/sh\nexec {shlex.join(service(kind)[1:])}\n")
             path.chmod(0o755)
 
-        line = example.replace("pseudo-cluster drill", shlex.quote(program("pseudo-cluster")) + " --json drill --only session-expired --within 8s")
+        line = example.replace("pseudo-cluster drill", shlex.quote(program("pseudo-cluster")) + f" --json drill --only {fault} --within {within}")
         done = subprocess.run(["sh", "-c", line], cwd=self.folder, env={**self.env, "no_proxy": "*"}, stdin=subprocess.DEVNULL, capture_output=True, text=True,
                               timeout=self.limit, check=False)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
@@ -205,6 +259,12 @@ class Manual(Case):
     def test_the_check_finds_a_number_that_was_issued_twice(self) -> None:
         self.assertIn("/counter", self.example("--load", {"start.sh": "counter"}, code=0)[0]["routine"])
         self.assertRegex(self.example("--load", {"start.sh": "repeats-numbers"}, code=1)[-2]["summary"], r"check.*: \d+$")
+
+    @needs.SOCK_DIAG.required
+    def test_the_check_finds_two_leaders(self) -> None:
+        self.assertEqual(self.example("terms", {"start.sh": "leader"}, 0, "cut-off")[-1]["survived"], 1)
+        result = self.example("terms", {"start.sh": "stale-leader"}, 1, "cut-off", "1s")[-2]
+        self.assertEqual(("sort:" in result["summary"], result["differences"]), (True, []))
 
     def test_two_programs_share_a_chroot(self) -> None:
         routine, result = self.example("--setup", {"master": "twice", "worker": "watches-once"}, code=1)[:2]

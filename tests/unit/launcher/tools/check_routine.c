@@ -18,17 +18,17 @@ static struct routine_differences found;
 static void add_sessions(int n, int first, int last)
 {
     for (int at = first; at <= last; at++)
-        for (int i = 0; i < n; i++) sample_add_session(&samples[at]);
+        for (int i = 0; i < n; i++) sample_add_session(&samples[at], 1);
 }
 
 static void add_ephemeral(const char *path, int instance, int first, int last)
 {
-    for (int at = first; at <= last; at++) sample_add_ephemeral(&samples[at], slice_str(path), instance);
+    for (int at = first; at <= last; at++) sample_add_ephemeral(&samples[at], slice_str(path), instance, false);
 }
 
 static void add_watch(const char *path, int first, int last)
 {
-    for (int at = first; at <= last; at++) sample_add_watch(&samples[at], slice_str(path), 0);
+    for (int at = first; at <= last; at++) sample_add_watch(&samples[at], slice_str(path), 0, false);
 }
 
 /* The session has the number of its instance. */
@@ -141,7 +141,7 @@ static void add_watchers(const char *path, int instances)
 {
     for (int at = 0; at < SAMPLES; at++) {
         samples[at].instances = 3;
-        for (int i = 0; i < 2 * instances; i++) sample_add_watch(&samples[at], slice_str(path), 1 + (i / 2));
+        for (int i = 0; i < 2 * instances; i++) sample_add_watch(&samples[at], slice_str(path), 1 + (i / 2), false);
     }
 }
 
@@ -165,6 +165,59 @@ TEST(a_path_that_each_instance_watched_must_be_watched_by_each_again)
     add_watchers("/some", 1);
     add_watchers("/all1", 1);
     assert_differences(0, 0, false);
+}
+
+/* Three candidates watch the children of /election, except for one. has_data_watch: they also watch its data. */
+static void add_election(int winner, int absent, bool has_data_watch)
+{
+    for (int at = 0; at <= LAST; at++) samples[at].instances = 3;
+    for (int instance = 1; instance <= 3; instance++)
+        add_ephemeral(instance == winner ? "/election/n-0000000001" : "/election/n-0000000002", instance, 0, LAST);
+    for (int at = 0; at <= LAST; at++) {
+        for (int instance = 1; instance <= 3; instance++) {
+            if (instance == absent) continue;
+            sample_add_watch(&samples[at], SLICE_OF("/election"), instance, true);
+            if (has_data_watch) sample_add_watch(&samples[at], SLICE_OF("/election"), instance, false);
+        }
+    }
+}
+
+TEST(only_the_winner_of_an_election_need_not_watch_the_candidates)
+{
+    add_election(1, 0, false);
+    finish(&before);
+    add_election(2, 2, false);
+    assert_differences(0, 0, false);
+    add_election(2, 1, false);
+    assert_differences(1, 1, false);
+    ck_assert_int_eq(found.all[0].found, 2);
+
+    add_election(1, 0, true);
+    finish(&before);
+    add_election(2, 2, true);
+    assert_differences(1, 1, false);
+}
+
+static void add_empty(const char *path, int first, int last)
+{
+    for (int at = first; at <= last; at++) sample_add_ephemeral(&samples[at], slice_str(path), 1, true);
+}
+
+TEST(a_znode_must_not_stay_empty_if_all_of_its_pattern_had_data)
+{
+    add_ephemeral("/members/m1", 1, 0, LAST);
+    add_ephemeral("/mixed/m1", 1, 0, LAST);
+    add_empty("/mixed/m2", 0, LAST);
+    finish(&before);
+
+    for (int is_lasting = 0; is_lasting <= 1; is_lasting++) {
+        add_empty("/members/m2", 0, LAST / 2);
+        add_empty(is_lasting ? "/members/m2" : "/members/m3", (LAST / 2) + 1, LAST);
+        add_empty("/mixed/m1", 0, LAST);
+        add_empty("/mixed/m2", 0, LAST);
+        assert_differences(1, (size_t)is_lasting, false);
+        ck_assert_int_eq(found.all[0].item->rule, RULE_EMPTY);
+    }
 }
 
 static void add_results(const char *path, int32_t error, int first, int last)

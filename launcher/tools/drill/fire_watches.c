@@ -1,5 +1,5 @@
 /* Sends all writes at once, and collects their results. */
-#include "launcher/znodes/fire_watches.h"
+#include "launcher/tools/drill/fire_watches.h"
 
 #include <stdlib.h>
 
@@ -7,8 +7,8 @@
 #include "base/text/typed.h"
 #include "base/xalloc.h"
 #include "client/zk.h"
-#include "launcher/znodes/sequences.h"
 #include "os/clock.h"
+#include "tree/acl.h"
 
 #define CHILD_NAME "pseudo-cluster-event"
 
@@ -17,7 +17,6 @@ enum { POLL_MS = 50, SESSION_MS = 10000, WRITES_WITHIN_US = 30 * US_PER_S };
 struct change {
     struct zk *zk;
     const char *path;
-    int32_t n_unchecked; /* sequential children that are not known to be ephemeral */
     bool is_applied;
 };
 
@@ -38,48 +37,15 @@ static void write_same_data(void *change, const struct zk_reply *read)
     if (read->err == 0) zk_set(c->zk, c->path, read->data, read->stat.version, take_result, c);
 }
 
+/* The readers of a log can wait for each sequence number, so the child must not use one up. */
 static void create_and_delete_child(struct change *c)
 {
-    struct bytes acl = {0};
-    bytes_i32(&acl, 1);
-    jute_put_acl_entry(&acl, (struct acl_entry){PERM_ALL, {SLICE_OF("world"), SLICE_OF("anyone")}});
-
     char *child = xasprintf("%s/" CHILD_NAME, c->path[1] ? c->path : "");
     const struct zk_op ops[] = {
-        {OP_CREATE, child, SLICE_OF(""), vector_trusted(slice_of(acl.data, acl.len)), .mode = MODE_PERSISTENT},
-        {OP_DELETE, child, .version = -1}};
+        {.type = OP_CREATE, .path = child, .data = SLICE_OF(""), .acl = ACL_WORLD_ALL, .counter = COUNTER_KEEP},
+        {.type = OP_DELETE, .path = child, .version = -1}};
     zk_multi(c->zk, ops, 2, take_result, c);
     free(child);
-    bytes_free(&acl);
-}
-
-static void check_child(void *change, const struct zk_reply *child)
-{
-    struct change *c = change;
-    if (child->err == 0 && child->stat.ephemeral_owner != 0 && --c->n_unchecked == 0) create_and_delete_child(c);
-}
-
-/* A child uses up a sequence number, and the readers of a log can wait for that number. So the parent is written only
- * if it is known to have no persistent sequential child. */
-static void change_children(void *change, const struct zk_reply *list)
-{
-    struct change *c = change;
-    if (list->err != 0) return;
-
-    int32_t counter = sequence_of_stat(list->stat.cversion, list->stat.num_children);
-    const struct vector names = list->names;
-    struct cursor at = vector_elements(names);
-    for (int32_t i = 0; i < names.count; i++) {
-        struct slice name;
-        jute_get_string(&at, &name);
-        if (!sequence_is_in_name(name, counter)) continue;
-
-        char *child = xasprintf("%s/%.*s", c->path[1] ? c->path : "", SLICE_ARG(name));
-        c->n_unchecked++;
-        zk_exists(c->zk, child, NULL, check_child, c);
-        free(child);
-    }
-    if (c->n_unchecked == 0) create_and_delete_child(c);
 }
 
 /* One write fires the watches of all sessions. */
@@ -101,7 +67,7 @@ void watches_fire(struct usage_list *watches, const char *connect, struct tls_co
         *c = (struct change){.zk = zk, .path = (const char *)watch->text.p};
         map_put(&index, key_of_change(watch), c);
         if (watch->type == WATCH_KIND_CHILD)
-            zk_children(zk, (const char *)watch->text.p, NULL, change_children, c++);
+            create_and_delete_child(c++);
         else
             zk_get(zk, (const char *)watch->text.p, NULL, write_same_data, c++);
     }
