@@ -39,7 +39,8 @@ static const struct option_row option_rows[] = {
     OPT_FILE("apache", "DIR", &given.apache,
              "write a dataDir for Apache ZooKeeper, with sessions and ephemeral znodes"),
     OPT_TYPED("at", PARAM_ZXID, "ZXID", command_take_zxid, &given.at,
-              "export the data as they were at this zxid (default: the newest zxid). A purged zxid cannot be exported"),
+              "export the data as they were at this zxid (default: the last committed zxid). A purged zxid cannot "
+              "be exported"),
     OPT_SERVER("server", "TARGET", &given.server,
                "export the data of this server (default: the one with the highest zxid). TARGET can be the path of a "
                "dataDir (zkserver or Apache ZooKeeper); then no cluster is needed"),

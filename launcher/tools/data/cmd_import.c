@@ -549,7 +549,8 @@ static char *take_auth(const struct option_row *row, const char *value)
 static const struct option_row option_rows[] = {
     OPT_HEADING("Options for JSON and folders"),
     OPT_FLAG("merge", &given.merge,
-             "overwrite the data and ACL of existing znodes; their type, such as container or TTL, stays the same"),
+             "overwrite the data and the ACL of existing znodes, if the file states them; their type, such as "
+             "container or TTL, stays the same"),
     OPT_FLAG("replace", &given.replace,
              "replace all znodes except /zookeeper, atomically. If there are more than 5000 znodes, all servers "
              "restart, as with `reset`"),
