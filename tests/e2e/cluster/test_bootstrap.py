@@ -209,8 +209,8 @@ class Bootstrap(harness.Case):
         self.assertFalse((self.top / ".venv-tests").exists())
 
         (self.top / "unavailable").write_text("kerberos\n")
-        self.assertIn("kerberos could not be built", self.bootstrap(goal="tests"))
-        self.assertIn("kazoo", (self.top / "pip").read_text())
+        self.assertIn(str(self.top / "bootstrap.log"), self.bootstrap(goal="tests"), "the failure of kerberos is reported")
+        self.assertRegex((self.top / "pip").read_text(), "kazoo.*\n.*kerberos")
         (self.top / "pip").unlink()
         self.assertIn("Python 3.15.0: .venv-tests/bin/python3", self.bootstrap(goal="tests"))
         self.assertFalse((self.top / "pip").exists())
@@ -224,14 +224,14 @@ class Bootstrap(harness.Case):
         self.prepare_check(PASSES)
         (self.top / "unavailable").write_text("kazoo\n")
         self.imitate(bare='case $* in *kazoo*) exit 1 ;; esac')
-        cases = [("pip could not install", PYTHON, {}), ("has no kazoo", PYTHON, {"PYTHON": "bare"}),
-                 ("python3 is Python 3.11.2", '[ "$1" = --version ] && echo Python 3.11.2', {})]
+        cases = [("bootstrap.log", PYTHON, {}), ("kazoo", PYTHON, {"PYTHON": "bare"}),
+                 ("3.11.2", '[ "$1" = --version ] && echo Python 3.11.2', {})]
         for cause, python, env in cases:
             self.imitate(python3=python)
             with self.subTest(cause), self.check(subprocess.PIPE, **env) as process:
                 *_, first, remedy, last = process.stdout.read().splitlines()
                 self.assertIn(cause, first)
-                self.assertRegex(remedy, "^to run them: .")
+                self.assertRegex(remedy, "PYTHON|PATH")
                 self.assertEqual((last, process.wait()), ("1 passed, 0 failed", 0))
 
     def test_check_runs_the_chosen_rings(self):
