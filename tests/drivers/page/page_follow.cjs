@@ -117,7 +117,7 @@ const scenes = {
   },
 
   /** Reloads the lessons, whose scripts arrive only after this time. Then runs the lessons 4 and 6. Returns the explanation of the first one, and
-   * the incident that the second one replays. */
+   * whether the second one begins its replay. */
   async lateLessons(page, delayMs) {
     const address = page.url();
     await page.route("**/page.js", (route) => setTimeout(() => route.continue(), Number(delayMs)));
@@ -133,7 +133,7 @@ const scenes = {
     await page.getByRole("button", { name: /dies during recovery/ }).click();
     await page.getByRole("button", { name: /higher zxid/ }).click();
     await page.locator("#lesson table").waitFor();
-    return { loading, isolated, replays: await buttonOf(page, "Replay what happened").count(), title: await page.locator("#stage-title").innerText() };
+    return { loading, isolated, replays: await buttonOf(page, "Replay what happened").count(), isReplaying: await page.locator("#replay").isVisible() };
   },
 
   /** Takes a picture of a write in which the leader dies, with its result beside it. */

@@ -108,7 +108,7 @@ class Controls(browser.Browser):
                     ("Kill the leader", "pseudo-cluster slow 2 --name=own --delay 1ms", "slow 2 --delay 1ms")]
         refused = [("", f"pseudo-cluster {option} kill 1") for option in ("--name other", f"-C {self.folder}", "-C .")]
         outcomes = self.see("typed", json.dumps(accepted + refused))["outcomes"]
-        self.assertEqual(["remove the option" in outcome for outcome in outcomes], [False] * 3 + [True] * 3, outcomes)
+        self.check_recorded("other-clusters", [outcome.replace(self.folder, "FOLDER") for outcome in outcomes[len(accepted):]])
         self.assertEqual([incident["kind"] for incident in self.objects(folder, "timeline")], ["boot", "slow", "heal", "slow"])
 
     def test_the_advice_of_a_write_without_a_quorum_selects_the_cluster(self) -> None:

@@ -66,7 +66,7 @@ class Following(browser.Browser):
         seen = self.see("lateLessons", 8000)
         self.assertIn("learn --page", seen["loading"])
         self.assertRegex(seen["isolated"], r"(?s)SNAP, because.*TRUNC.*synchronised: SNAP")
-        self.assertEqual((seen["replays"], seen["title"]), (1, "Replay in slow motion"))
+        self.assertEqual((seen["replays"], seen["isReplaying"]), (1, True))
 
     def test_lessons_are_chosen_from_a_menu_and_begin_their_results_with_the_replay(self):
         self.open_lessons()
