@@ -22,7 +22,7 @@ ELSEWHERE = {
     "conftest.py",
 }  # fmt: skip
 # Functions of libraries that a page explains, and examples of names.
-EXTERNAL = {"noun_verb", "sasl_server_init"}
+EXTERNAL = {"ckd_add", "noun_verb", "sasl_server_init"}
 
 
 def texts(path):

@@ -132,9 +132,9 @@ class Secrets(Case):
 
     def test_a_mask_keeps_the_error_behind_it(self) -> None:
         html = self.top / "report.html"
-        script = """printf "Command 'x --env A=hush' failed\\n"; echo the disk is "fu""ll"; echo "'b'"; exit 1"""
+        script = """printf "Command 'x --env A=hush' failed\\n"; echo "ENO""SPC"; echo "'b'"; exit 1"""
         self.assertEqual(self.pc(None, "run", "-n", "1", "--report", str(html), "--", "sh", "-c", script)[0], 1)
-        self.assertIn("the disk is full", html.read_text())
+        self.assertIn("ENOSPC", html.read_text())
         self.assertNotIn("hush", html.read_text())
 
     @harness.slow
