@@ -12,7 +12,7 @@
 /* An event waits for the record of its process until this many later events have arrived. */
 constexpr size_t EVENTS_BUFFERED = 2048;
 
-/* What all services share. */
+/* The state that all services share. */
 struct kept_sessions {
     struct usage_tail tail;
     struct map by_id;    /* session -> struct kept_session */

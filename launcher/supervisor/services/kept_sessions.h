@@ -53,7 +53,7 @@ void kept_sessions_save_counts(struct supervisor *s);
 
 /* Returns a struct kept_evidence for each service, as a new array. Without `has_events`, it omits the events. */
 json_t *kept_sessions_json(struct supervisor *s, bool has_events);
-/* Frees what all services share. */
+/* Frees the sessions of all services, and their shared state. */
 void kept_sessions_close(struct supervisor *s);
 
 #endif

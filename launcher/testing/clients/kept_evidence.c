@@ -96,8 +96,8 @@ static void restore_counts(struct request_counts *counts, const json_t *services
 /* The event log can also have deleted the events of the reset. */
 static bool may_have_reset(const struct events_log *log)
 {
-    for (size_t i = log->n_events; i-- > 0 && log->events[i].run + 1 == log->n_runs;)
-        if (event_is_of_reset(&log->events[i])) return true;
+    for (size_t n = log->n_events; n > 0 && log->events[n - 1].run + 1 == log->n_runs; n--)
+        if (event_is_of_reset(&log->events[n - 1])) return true;
     return log->pruned;
 }
 

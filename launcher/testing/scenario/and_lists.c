@@ -40,7 +40,7 @@ struct scan {
 struct line {
     bool is_covered;
     bool has_left;   /* its further commands belong to another part of a compound command */
-    bool leaves;     /* its last command so far is `break`, `continue` or `return` */
+    bool leaves;     /* its latest command is `break`, `continue` or `return` */
     size_t depth;    /* the number of open compound commands at its start */
     size_t n_checks; /* before it */
 
@@ -338,17 +338,24 @@ static bool scan_separator(struct scan *s, struct commands *c)
     return true;
 }
 
+/* Moves behind the operator of a redirection if that is next. */
+static bool take_redirection(struct scan *s)
+{
+    static const char *const operators[] = {"<<<", "&>", ">&", "<&", ">|", "<", ">"};
+    for (size_t i = 0; i < sizeof operators / sizeof *operators; i++)
+        if (take(s, operators[i])) return true;
+    return false;
+}
+
 /* Scans a word or an operator. Returns false if it ends a substitution. */
 static bool scan_token(struct scan *s, struct commands *c)
 {
     if (!c->line.list) c->line.list = s->at;
     c->is_continued = false;
 
-    if (take(s, "<<<") || take(s, "&>") || take(s, ">&") || take(s, "<&") || take(s, ">|")) {
-        c->next = NEXT_ARGUMENT;
-    } else if (take(s, "<<")) {
+    if (!begins_with(s->at, "<<<") && take(s, "<<")) {
         take_delimiter(s);
-    } else if (take(s, "<") || take(s, ">")) {
+    } else if (take_redirection(s)) {
         c->next = NEXT_ARGUMENT;
     } else if (take(s, "((")) {
         skip_arithmetic(s);

@@ -80,8 +80,8 @@ struct service_facts {
     bool knows_processes;
     const struct service_session *sessions; /* in the order of their opening */
     size_t n_sessions;
-    int64_t back_us;  /* when the last of them was back; 0 if none has been away */
-    int64_t reset_us; /* the last `up` or `reset`, which has ended all earlier sessions; 0 if it is unknown */
+    int64_t back_us;        /* when the last of them was back; 0 if none has been away */
+    int64_t reset_us;       /* the last `up` or `reset`, which has ended all earlier sessions; 0 if it is unknown */
     int64_t final_reset_us; /* the start of the reset of rule 8, or 0 */
 
     /* For the case that the processes are unknown. */

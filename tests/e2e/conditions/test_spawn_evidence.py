@@ -1,7 +1,10 @@
 """Tests that the verdict about a service survives the deletion of its evidence by `reset` and by the event log."""
+import contextlib
 import os
 import socket
+import sqlite3
 import struct
+import sys
 
 import harness
 from ensemble import wait_for
@@ -135,3 +138,21 @@ class Pruning(Case):
 
         self.do("reset")
         self.do("wait clients")
+
+    def test_a_loss_outlasts_the_events_of_its_fault(self) -> None:
+        """It deletes the events as the log does, because 50,000 events about the ensemble would take minutes."""
+        self.spawn("a", sample("a", "give-up"))
+        self.do("restart 1")
+        self.do("spawn b --lazy -- true")
+        self.do("timeline")
+        with contextlib.closing(sqlite3.connect(os.path.join(self.at, "run", "events.db"), timeout=30)) as db, db:
+            db.execute("delete from fact where id < (select max(id) from fact)")
+        self.assertIn("service a has not reconnected", self.fails(5, "wait services", *SOON))
+
+    @harness.slow
+    def test_a_service_with_more_closed_sessions_than_are_kept(self) -> None:
+        probes = ("import sample_service as s\nfor _ in range(2200): s.connect(None).close_session()\n"
+                  "s.main('a', 'give-up')")
+        self.spawn("a", (sys.executable, "-B", "-c", probes), "--ready", "znode /a", "--cwd", os.path.dirname(sample("a")[2]))
+        self.do("reset")
+        self.assertIn("service a has not reconnected", self.fails(5, "wait services", *SOON))
