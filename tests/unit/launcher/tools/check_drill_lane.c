@@ -50,6 +50,7 @@ static struct truth {
     bool has_check, restarts;
 
     enum defect defect;
+    const char *orphan;   /* a further znode of a damaged process, or NULL */
     const char *weakness; /* the fault that causes it */
     int64_t exit_us;      /* for EXITS: after the end of that fault */
 } truth;
@@ -138,6 +139,7 @@ static void observe(struct sampler *s, struct routine_sample *sample, int instan
         truth.job_us && instance == 1 && (world.now_us - world.opened_us) % truth.job_every_us < truth.job_us;
     if (is_registered && p->damage != LOSES_ZNODE)
         sample_add_ephemeral(sample, slice_str(member), instance, p->damage == LOSES_DATA);
+    if (truth.orphan && p->damage) sample_add_ephemeral(sample, slice_str(truth.orphan), instance, false);
     if (runs_job) sample_add_ephemeral(sample, SLICE_OF("/job/running"), instance, true);
     if (is_registered && p->damage != LOSES_WATCH) sample_add_watch(sample, SLICE_OF("/config"), instance, false);
 
@@ -410,9 +412,9 @@ static const char *const usual_trials[] = {"leader-dies", "session-expired", "qu
 static void generate_service(void)
 {
     truth.instances = (int)between(1, INSTANCES);
-    truth.start_us = between(200 * MS, 6 * SECOND);
+    truth.start_us = between(200 * MS, one_in(4) ? 20 * SECOND : 3 * SECOND);
     truth.register_us = one_in(5) ? between(5 * SECOND, 7 * SECOND) : 0;
-    truth.reconnect_us = between(0, 2 * SECOND);
+    truth.reconnect_us = between(0, one_in(4) ? 10 * SECOND : 2 * SECOND);
     truth.recovery_us = one_in(2) ? between(0, WITHIN_US - (2 * SECOND)) : 0;
     truth.retries_us = one_in(3) ? between(2 * SECOND, 10 * SECOND) : 0;
     if (!one_in(3)) truth.writes_us = one_in(3) ? between(4500 * MS, 5500 * MS) : 0;
@@ -584,6 +586,19 @@ TEST_LOOP(a_remedy_names_only_what_has_happened, 0, 4)
     const char *of_expiry = has_expiry ? client_causes[CAUSE_LOST_SESSION].remedy : "";
     ck_assert_int_eq(strncmp(remedy_at(0), of_expiry, strlen(of_expiry)), 0);
     ck_assert_int_eq(strlen(remedy_at(0)) > strlen(of_expiry), truth.instances > 1);
+}
+
+TEST_LOOP(only_a_sequential_znode_without_an_id_needs_one, 0, 3)
+{
+    static const char *const orphans[] = {"/lock/n-0000000007", "/lock/_c_5f3a-n-0000000007", "/lock/host-7"};
+    truth.orphan = orphans[_i];
+    truth.defect = FAILS_CHECK; /* there is no check, so only the znode differs */
+    truth.weakness = "leader-dies";
+    run_drill((const char *[]){truth.weakness, NULL});
+
+    ck_assert_str_eq(result_at(0), DRILL_FAILED);
+    ck_assert_int_eq(strcmp(remedy_at(0), client_causes[CAUSE_SEQUENTIAL].remedy) == 0, _i == 0);
+    ck_assert_int_eq(*remedy_at(0) != 0, _i < 2);
 }
 
 UNIT("drill_lane")
