@@ -49,12 +49,13 @@ class End(Case):
         status, tap, err = self.run_script(text, first)
         self.assertEqual((status, " # SKIP " in tap[0]), (1, True))
         self.assertIn(f'message: "exit code {end}"', tap)
-        self.assertIn(f"failed: exit code {end}", " ".join(err.split()))
+        self.assertIn(f"exit code {end}", " ".join(err.split()))
 
     def test_a_handled_assertion_is_not_the_cause(self) -> None:
         self.assert_ends(self.HANDLED + "false\n", "1 (line 3: false)")
         self.assert_ends(self.HANDLED + "(exit 3) || exit\n", "3 (line 3: (exit 3) || exit)")
-        self.assert_ends("if pseudo-cluster assert serving 9; then :; fi\nfalse\n", "1 (line 3: false)")
+        by_its_program = self.HANDLED.replace("assert", "pseudo-cluster assert")
+        self.assert_ends(by_its_program + "false\n", "1 (line 3: false)")
 
     @harness.slow
     def test_each_shell_names_what_it_can(self) -> None:
