@@ -7,7 +7,7 @@ import user_project
 from examples import client_example, service_example
 from user_project import forms, replaced
 
-VERSIONS = {"vitest": "3.2.4", "vite": "6.3.5", "mocha": "10.8.2", "jest": "29.7.0", "typescript": "5.9.3"}
+VERSIONS = {"vitest": "5.1.2", "vite": "8.4.6", "mocha": "12.0.3", "jest": "30.5.2", "typescript": "7.1.2"}
 HEAD_OF_TEST = r"^test\('survives.*\n.*\n"
 CLOSES_CLIENT = r"t\.after\(\(\) => client\.close\(\)\)"
 
