@@ -11,6 +11,7 @@
 #define BLANKS    " \t"
 #define WORD_ENDS BLANKS "\n;&|()<>"
 #define CHECK     "; " AND_LIST_CHECK " $?"
+#define KILL_KIND " \"$" AND_LIST_KILL "\""
 
 /* The scan ends at deeper quotes and substitutions, which bounds its recursion. */
 constexpr int NESTING_MOST = 200;
@@ -39,6 +40,7 @@ struct scan {
 /* The line that the rule may cover. */
 struct line {
     bool is_covered;
+    bool may_signal; /* it begins with `kill`, and only the shell can tell whether the target is a process */
     bool has_left;   /* its further commands belong to another part of a compound command */
     bool leaves;     /* its latest command is `break`, `continue` or `return` */
     size_t depth;    /* the number of open compound commands at its start */
@@ -119,8 +121,12 @@ static void skip_arithmetic(struct scan *s)
 static void take_variable(struct scan *s)
 {
     static const char name[] = "BASH_SOURCE";
-    if (begins_with(s->at, name) && s->at[strlen(name)] != '_')
-        add_edit(&s->sources, (struct edit){s->at, strlen(name), AND_LIST_SOURCE});
+    if (!begins_with(s->at, name)) return;
+
+    /* The further elements name the callers of a function. */
+    const char *rest = s->at + strlen(name);
+    bool is_first = *rest != '[' || begins_with(rest, "[0]");
+    if (is_first && *rest != '_') add_edit(&s->sources, (struct edit){s->at, strlen(name), AND_LIST_SOURCE});
 }
 
 /* Moves over one character, escape, quote or substitution. */
@@ -220,6 +226,10 @@ static void begin_line(const struct scan *s, struct commands *c, bool is_script)
     bool is_free = is_script && !c->function_depth && c->next == NEXT_COMMAND && !c->is_continued &&
                    innermost(c) != COMPOUND_PATTERNS;
     c->line = (struct line){is_free && begins_with_verb(s->at), .depth = c->open.len, .n_checks = s->checks.n};
+
+    if (!c->line.is_covered || !begins_with(s->at, "kill")) return;
+    char next = s->at[strcspn(s->at, "$`&\n")];
+    c->line.may_signal = next == '$' || next == '`';
 }
 
 /* Adds the check for the list that ends with the last token. In the background, it must be part of the same job. */
@@ -229,9 +239,15 @@ static void end_list(struct scan *s, struct commands *c, bool is_job)
     if (c->open.len != line->depth) return;
 
     if (line->is_covered && line->has_and && !line->has_left) {
-        if (is_job) add_edit(&s->checks, (struct edit){line->list, .text = "{ "});
-        add_edit(&s->checks, (struct edit){c->token_end, .text = is_job ? CHECK "; }" : CHECK});
+        const char *start = is_job ? "{ " : "", *end = is_job ? CHECK "; }" : CHECK;
+        if (line->may_signal) {
+            start = is_job ? "{ " AND_LIST_KILL "=; " : AND_LIST_KILL "=; ";
+            end = is_job ? CHECK KILL_KIND "; }" : CHECK KILL_KIND;
+        }
+        add_edit(&s->checks, (struct edit){line->list, .text = start});
+        add_edit(&s->checks, (struct edit){c->token_end, .text = end});
     }
+    line->may_signal = false;
     line->list = NULL;
     line->has_and = false;
 }

@@ -16,6 +16,9 @@
 
 /* The function that gets the status of a list. */
 #define AND_LIST_CHECK "pseudo_cluster_check_list"
+/* The variable that shows whether the `kill` at the start of a list, as in `kill $x && ...`, was the command of the
+ * shell. It is emptied before that list, and its value is the second argument of the check. */
+#define AND_LIST_KILL "pseudo_cluster_kill"
 /* The variable that replaces BASH_SOURCE, because the shell reads the result from another folder. */
 #define AND_LIST_SOURCE "pseudo_cluster_source"
 

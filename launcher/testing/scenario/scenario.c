@@ -93,6 +93,13 @@ static void judge_unmarked(json_t *all, pid_t shell, const char *end)
     }
 }
 
+/* Returns true if the script has ended in a line such as `assert ... || exit 1`. */
+static bool ends_after_assertion(const char *end)
+{
+    const char *line = end ? strstr(end, ": ") : NULL;
+    return line && strncmp(line, ": assert ", strlen(": assert ")) == 0 && strstr(line, "||");
+}
+
 json_t *scenario_read(const char *folder, pid_t shell, const char *end)
 {
     char *path = report_path(folder), *line = NULL;
@@ -111,6 +118,8 @@ json_t *scenario_read(const char *folder, pid_t shell, const char *end)
         json_decref(test);
     }
     judge_unmarked(all, shell, end);
+    if (failed && failed == json_array_get(all, json_array_size(all) - 1) && ends_after_assertion(end))
+        FIELD_SET(failed, scenario_check_object, handled, false);
 
     if (f) fclose(f);
     free(line);

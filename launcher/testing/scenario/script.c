@@ -239,9 +239,11 @@ static void put_failure_function(struct bytes *b)
                     "    return \"$1\"\n"
                     "}\n");
 
-    /* Such a list begins with one of our functions, so the variable is not older than the list. */
+    /* Such a list begins with one of our functions, so the variable is not older than the list. The `kill` of the
+     * shell is no fault, so its list keeps its status only if that does not end the script. */
     bytes_printf(b, AND_LIST_CHECK
                  "() {\n"
+                 "    if [ \"${2-}\" = process ]; then case $- in *e*) return 0 ;; *) return \"$1\" ;; esac; fi\n"
                  "    [ \"$1\" = 0 ] || pseudo_cluster_failed \"$1\" \"${pseudo_cluster_last:-" SCRIPT_LIST
                  "}\" '" SCRIPT_MARK_IN_LIST "'\n"
                  "}\n");
@@ -263,6 +265,9 @@ static void put_function(struct bytes *b, const char *command)
     for (char *p = name; *p; p++)
         if (*p == '-') *p = '_';
     bytes_printf(b, "%s() { pseudo_cluster_last=; ", name);
+    if (strcmp(command, "kill") == 0)
+        bytes_printf(b, "if %s; then : \"${" AND_LIST_KILL ":=process}\"; fi; : \"${" AND_LIST_KILL ":=fault}\"; ",
+                     h->condition);
     if (h < end) bytes_printf(b, "if %s; then command %s \"$@\"; return $?; fi; ", h->condition, command);
     /* `return` prevents the shell from replacing its process, which script_join() relies on. */
     bytes_printf(b, FUNCTION_VARIABLE "=1 \"$PSEUDO_CLUSTER\" %s \"$@\"", command);

@@ -37,6 +37,14 @@ static const char zsh_traps[] =
     "}\n"
     "TRAPZERR() { if [[ -o err_exit ]]; then pseudo_cluster_note_end 2>/dev/null; fi; }\n";
 
+/* Returns true if the text can read another file with `.` or `source`. */
+static bool may_read_file(const char *text)
+{
+    for (const char *dot = text; (dot = strstr(dot, ". ")); dot++)
+        if (dot == text || strchr(" \t\n;&(", dot[-1])) return true;
+    return strstr(text, "source ") != NULL;
+}
+
 void script_end_put_traps(struct bytes *b, const struct script *s)
 {
     const char *name = strrchr(s->shell[0], '/') ? strrchr(s->shell[0], '/') + 1 : s->shell[0];
@@ -47,9 +55,9 @@ void script_end_put_traps(struct bytes *b, const struct script *s)
     if (strcmp(name, "zsh") == 0 && allows_trap) bytes_printf(b, "%s", zsh_traps);
     if (strcmp(name, "bash") != 0) return;
 
-    /* With -E, a script's own trap would also run in functions and subshells. */
+    /* With -E, a script's own trap would also run in functions and subshells. Another file can set it. */
     bytes_printf(b, "%s%s", bash_function, allows_trap ? bash_error_trap : "");
-    if (!strstr(text, " ERR")) bytes_printf(b, "set -E\n");
+    if (!strstr(text, " ERR") && !may_read_file(text)) bytes_printf(b, "set -E\n");
 
     /* An alias would also replace the name of a function, and in older releases a pattern of `case`. */
     bool has_other_exit = strstr(text, "\nexit(") || strstr(text, "\nexit (") || strstr(text, "exit)");

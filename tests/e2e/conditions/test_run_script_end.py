@@ -41,6 +41,20 @@ class AndLists(Case):
         status, _, err = self.run_script(text)
         self.assertEqual(status, 0, err)
 
+    @harness.slow
+    def test_only_the_kill_of_a_server_is_a_fault(self) -> None:
+        gone = "true &\npid=$!\nwait $pid\n"
+        for first in BASH, DASH, ZSH:
+            with self.subTest(first):
+                text = gone + 'kill $pid && false\nkill -9 "$pid" && false\nset +e\nkill $pid && true\ntest $? = 1\n'
+                status, _, err = self.run_script(text, first)
+                self.assertEqual(status, 0, err)
+                self.assertEqual(self.run_script(gone + "id=1\nkill $id && kill $pid && true\ntrue\n", first)[0], 1)
+
+    def test_a_function_finds_its_caller(self) -> None:
+        status, _, err = self.run_script('set -u\nf() { test "${BASH_SOURCE[1]}"; }\nassert serving 1 && f\n')
+        self.assertEqual(status, 0, err)
+
 
 class End(Case):
     HANDLED = "if assert serving 9; then :; fi\n"
@@ -75,7 +89,14 @@ class End(Case):
                                    ("false || exit $?\ntrue\n", 1)):
                 self.assertEqual(self.run_script(text, first)[0], expected, first + text)
 
+    def test_the_trap_of_another_file_does_not_run_in_substitutions(self) -> None:
+        library = pathlib.Path(self.folder, "library.sh")
+        library.write_text("trap 'exit 9' ERR\n")
+        status, _, err = self.run_script(f". '{library}'\nx=$(false; true)\n", "#!/bin/bash\n")
+        self.assertEqual(status, 0, err)
+
     def test_only_the_last_assertion_fails(self) -> None:
-        for last in "assert serving 8", "pseudo-cluster assert serving 8", "sh -ec 'pseudo-cluster \"$0\"ert serving 8' ass":
+        for last in ("assert serving 8", "assert serving 8 || exit 1", "pseudo-cluster assert serving 8",
+                     "sh -ec 'pseudo-cluster \"$0\"ert serving 8' ass"):
             status, tap, _ = self.run_script(f"{self.HANDLED}{last}\n")
             self.assertEqual((status, " # SKIP " in tap[0], tap[1]), (1, True, "not ok 2 - serving = 8"), last)

@@ -35,7 +35,7 @@ TEST(a_line_with_a_verb_gets_a_check)
         "wait znode /a && kill 1@\n",
         "assert a&&assert b@ # why || not\n",
         "drop-clients all && x@\ndrop_clients all && x@",
-        "kill $leader && x@\nkill -KILL leader && x@\n",
+        "kill 1 && echo $x@\nkill -KILL leader && x@\n",
         "assert a && b@; c; d && e@;\n",
         "assert a = '||' && b \"$(c || d)\" 2>&1@\n",
         "assert a && { b; c; }@\n",
