@@ -58,6 +58,8 @@ struct status_service {
     bool was_forced;            /* the last `stop` or `restart` has needed SIGKILL */
     bool drilled;               /* `drill` has started it, and not `spawn` */
     bool had_unknown;           /* `reset` has deleted a session whose process was unknown */
+    bool shared;                /* it has outlived the end of a test */
+    bool check_failed;          /* its last check has failed */
     int64_t final_reset_us;     /* if it is not shared, and the last commands were `reset`: the time of the first one */
 };
 /* Removes the fields that the status does not have. */

@@ -145,7 +145,10 @@ static void take_refusal(struct service *service, const json_t *report)
 static void take_report(struct service *service, const json_t *report)
 {
     bool is_awaited_result = service->check && FIELD(report, health_result, check) == service->check;
-    if (is_awaited_result && !service->health_result) service->health_result = json_deep_copy(report);
+    if (is_awaited_result && !service->health_result) {
+        service->health_result = json_deep_copy(report);
+        service->has_failed_check = FIELD_OR(report, health_result, exit, EXIT_FAILED) != EXIT_DONE;
+    }
 
     if (service_change_of(report) == CHANGE_REFUSED) take_refusal(service, report);
     if (service_change_of(report) == CHANGE_STARTED) take_start(service, report);

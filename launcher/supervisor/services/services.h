@@ -41,6 +41,8 @@ struct service {
     bool is_claimed;  /* the end of a test is judging it */
     bool is_shared;   /* it has outlived the end of a test */
 
+    bool has_failed_check; /* the last check that has a result has failed */
+
     int64_t final_reset_us; /* if the last commands were `reset`: the time of the first one; else 0 */
 };
 

@@ -302,7 +302,8 @@ static struct service_verdict judge_check(const struct service_facts *f, struct 
 {
     enum service_state state = service_state_of(f->service);
     bool is_due = FIELD(f->service, status_service, can_check) && (state == SERVICE_RUNNING || state == SERVICE_EXITED);
-    if (!is_due || f->final_reset_us || f->check == HEALTH_PASSED)
+    bool is_excused = f->final_reset_us && !FIELD(f->service, status_service, check_failed);
+    if (!is_due || is_excused || f->check == HEALTH_PASSED)
         return (struct service_verdict){FINDING_PASSED, .is_final = true};
 
     if (f->access == ACCESS_BLOCKED || f->has_blocked_process) return watch_blocked(f, watch);
@@ -316,7 +317,7 @@ static struct service_verdict judge_check(const struct service_facts *f, struct 
     /* A check can also fail before its limit, if its process cannot be started. */
     v.finding = FINDING_CHECK_FAILED;
     v.is_final = !watch->until_us || f->at_us < watch->until_us;
-    v.fault = test_fault_before(f->faults, f->at_us);
+    v.fault = test_fault_before(f->faults, f->final_reset_us ? f->final_reset_us - 1 : f->at_us);
     if (v.fault && v.fault->at_us < FIELD(f->service, status_service, spawned_us)) v.fault = NULL;
     return v;
 }

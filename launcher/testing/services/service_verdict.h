@@ -12,7 +12,8 @@
  * 6. Then the check must succeed, if the service runs or has exited by itself, and a server accepts it.
  * 7. The rules 2 to 6 wait for the end of each fault with --for.
  * 8. A reset is a fault that cuts all sessions. If it is the last command of a test, the services of that test are
- *    judged only by the earlier faults and by crashes. Their check does not run, because their data are gone.
+ *    judged only by the earlier faults and by crashes. Their data are gone, so their check runs only if it has
+ *    failed before that reset (check_before_reset.h).
  *
  * All times are by the clock of events. */
 #ifndef LAUNCHER_SERVICE_VERDICT_H

@@ -7,6 +7,7 @@
 #include "launcher/cli/fault_command.h"
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/terminal/progress.h"
+#include "launcher/testing/services/check_before_reset.h"
 #include "launcher/tools/data/reset.h"
 #include "launcher/znodes/saves.h"
 
@@ -32,6 +33,7 @@ static int run_reset(const struct command *self, struct globals *g, int argc, ch
     if ((exit = cluster_handle_locate(&ensemble, g))) return exit;
     struct reset r = {.cluster = &ensemble.cluster, .name = name, .timeout_ms = given.timeout_ms};
     command_interruptible(self, g, ensemble.cluster.call);
+    services_check_before_reset(&ensemble);
     exit = reset_cluster(&r, &why);
     interrupt_release();
     exit = exit ? talk_fail(exit, why) : reset_print(g, &r);
@@ -46,7 +48,8 @@ const struct command cmd_reset = {
     .summary = "Reset all servers to a saved state, or to an empty tree.",
     .help = "All servers restart with the saved data in a new epoch, on the same ports. Faults are removed, and "
             "sessions expire. A cluster that is down stays down. If `reset` must wait for another command, such as "
-            "`add`, it runs `heal --all` first.\n",
+            "`add`, it runs `heal --all` first. Before it replaces the data, it repeats the --check of the test's "
+            "services for up to 3 s (`help wait`).\n",
     .options = option_rows,
     .notes = "Examples\n"
              "  pseudo-cluster reset                     # an empty tree\n"

@@ -2,16 +2,18 @@
 import contextlib
 import os
 import re
+import shlex
 import socket
 import sqlite3
 import struct
 import sys
 
 import harness
-from ensemble import wait_for
-from service_case import Case, sample
+from ensemble import program, wait_for
+from service_case import IDLE, Case, sample
 
 SOON = "--timeout", "300ms"
+HAS_WORK = shlex.join([program("pseudo-cluster"), "assert", "znode", "/work"])
 
 
 def services_in(message: str) -> set[str]:
@@ -78,6 +80,26 @@ class Reset(Case):
         self.spawn("a", sample("a", "crash"))
         self.do("reset")
         self.assertIn("exited with 3", self.end_test(1))
+
+    @harness.slow
+    def test_a_check_that_has_failed_before_a_final_reset_fails(self) -> None:
+        self.spawn("a", IDLE, "--lazy", "--check", "true")
+        self.do("cli create /work")
+        self.spawn("b", IDLE, "--lazy", "--check", HAS_WORK)
+        self.do("cli delete /work")
+        self.do("reset")
+        message = self.fails(1, "heal --armed", *SOON)
+        self.assertIn("service b", message)
+        self.assertIn("/work", message)
+
+    def test_a_check_may_need_the_data_that_a_final_reset_deletes(self) -> None:
+        for commands in ["reset"], ["reset", "reset"], ["kill 1", "reset"]:
+            with self.subTest(commands):
+                self.do("cli create /work")
+                self.spawn("a", IDLE, "--lazy", "--check", HAS_WORK)
+                for command in commands:
+                    self.do(command)
+                self.end_test(0)
 
     def test_a_later_command_makes_the_reset_a_fault(self) -> None:
         for command in "assert serving = 1", "wait serving", "snapshot 1":

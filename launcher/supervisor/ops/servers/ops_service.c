@@ -258,7 +258,8 @@ static bool listing_done(struct op *o)
             FIELDS_SET(service_json(service), status_service, (events, json_copy(service->events)),
                        (spawned_us, service->spawned_us), (due_us, service->due_us), (replaced, service->is_replaced),
                        (can_check, service_can_check(service)), (was_forced, service->was_forced));
-        FIELDS_SET(row, status_service, (had_unknown, service->sessions.has_unknown),
+        FIELDS_SET(row, status_service, (had_unknown, service->sessions.has_unknown), (shared, service->is_shared),
+                   (check_failed, service->has_failed_check),
                    (final_reset_us, service->is_shared ? 0 : service->final_reset_us));
         FIELD_SET(row, status_service, znode_history, lost_znodes_history(service));
         json_array_append_new(all, row);

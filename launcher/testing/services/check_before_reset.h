@@ -1,0 +1,12 @@
+/* Runs the checks of a test's services before `reset` deletes their data. The supervisor keeps each result, and rule 8
+ * of service_verdict.h reads it if that reset is the last command of the test. */
+#ifndef LAUNCHER_CHECK_BEFORE_RESET_H
+#define LAUNCHER_CHECK_BEFORE_RESET_H
+
+#include "launcher/supervisor/cluster_handle.h"
+
+/* Repeats each check until it succeeds, for at most 3 s. It omits shared services, and those whose check the verdict
+ * would omit. It prints nothing, and does nothing if the cluster is down. */
+void services_check_before_reset(struct cluster_handle *ensemble);
+
+#endif
