@@ -128,6 +128,13 @@ static const char *value_word(const char *after, const char *at, const struct se
     return p > behind ? p : NULL;
 }
 
+/* Returns true for a mask in a script that was quoted afterwards. The sign behind it belongs to that script. */
+static bool is_quoted_mask(const char *secret)
+{
+    const size_t len = strlen(SECRET_MASK);
+    return strncmp(secret, SECRET_MASK, len) == 0 && (is_quote(secret[len]) || secret[len] == '\\');
+}
+
 /* If the value of the option at `at` is secret, appends the text from *copied to the end of that value, and advances
  * *copied. */
 static void mask_option(struct bytes *b, const char **copied, const char *at, const struct secret_option *option)
@@ -148,7 +155,7 @@ static void mask_option(struct bytes *b, const char **copied, const char *at, co
     char *value = xasprintf("%.*s", (int)(end - name), name);
     const int len = secret_name_len(option, value);
     free(value);
-    if (len < 0) return;
+    if (len < 0 || is_quoted_mask(name + len + 1)) return;
 
     bytes_printf(b, "%.*s%c" SECRET_MASK "%s", (int)(name + len - *copied), *copied, *option->separators,
                  openings[kind][1]);
@@ -170,7 +177,8 @@ char *secrets_masked(const char *text)
 
 /* --- words --- */
 
-char *secrets_masked_word(const char *before, const char *word)
+/* Returns the text before the secret if the word is the value of an option, or else NULL. The caller frees it. */
+static char *public_part(const char *before, const char *word)
 {
     const struct secret_option *option = before ? option_at(before) : NULL;
     int prefix = 0;
@@ -180,21 +188,26 @@ char *secrets_masked_word(const char *before, const char *word)
         if (option && word[prefix - 1] != '=') option = NULL;
     }
 
-    /* Any other word can be a script, as after `sh -c`. */
     const int len = option ? secret_name_len(option, word + prefix) : -1;
-    return len < 0 ? secrets_masked(word) : xasprintf("%.*s%c" SECRET_MASK, prefix + len, word, *option->separators);
+    return len < 0 ? NULL : xasprintf("%.*s%c", prefix + len, word, *option->separators);
+}
+
+char *secrets_masked_word(const char *before, const char *word)
+{
+    /* Any other word can be a script, as after `sh -c`. */
+    char *part = public_part(before, word);
+    char *masked = part ? xasprintf("%s" SECRET_MASK, part) : secrets_masked(word);
+    free(part);
+    return masked;
 }
 
 void secrets_put_word(struct bytes *b, const char *before, const char *word, put_word_fn *put)
 {
-    /* A mask at the end needs no quotes, because the user replaces it. */
-    char *masked = secrets_masked_word(before, word);
-    const size_t len = strlen(masked), n_mask = strlen(SECRET_MASK);
-    const bool ends_with_mask = strcmp(masked, word) != 0 && strcmp(masked + len - n_mask, SECRET_MASK) == 0;
-    if (ends_with_mask) masked[len - n_mask] = '\0';
-    put(b, masked);
-    if (ends_with_mask) bytes_printf(b, SECRET_MASK);
-    free(masked);
+    /* The mask of a value needs no quotes, because the user replaces it. A script keeps its masks inside its quotes. */
+    char *part = public_part(before, word), *text = part ? part : secrets_masked(word);
+    put(b, text);
+    if (part) bytes_printf(b, SECRET_MASK);
+    free(text);
 }
 
 /* --- JSON --- */

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "base/bytes.h"
+#include "base/text/quote.h"
 #include "launcher/system/secrets.h"
 #include "tests/lib/unit.h"
 
@@ -72,6 +73,25 @@ TEST(a_word_is_masked_to_its_end)
         char *masked = secrets_masked_word(rows[i][0], rows[i][1]);
         ck_assert_str_eq(masked, rows[i][2]);
         free(masked);
+    }
+}
+
+/* A report masks each text again, including a command whose words are masked already. */
+TEST(a_masked_script_keeps_its_quotes_and_the_next_words)
+{
+    static const char *const scripts[] = {"x --env A=hush", "x --env 'A=hush hush'; y", "x --env A=hush\ny",
+                                          "x --auth=digest:joe:hush", "x --env \"A=hush\""};
+    put_word_fn *const quotings[] = {put_word, put_portable_word};
+    for (size_t i = 0; i < 2 * (sizeof scripts / sizeof *scripts); i++) {
+        struct bytes line = {0};
+        secrets_put_word(&line, "-c", scripts[i / 2], quotings[i % 2]);
+        bytes_printf(&line, " next");
+
+        char *twice = secrets_masked(bytes_text(&line));
+        ck_assert_ptr_null(strstr(twice, "hush"));
+        ck_assert_str_eq(twice, bytes_text(&line));
+        free(twice);
+        bytes_free(&line);
     }
 }
 
