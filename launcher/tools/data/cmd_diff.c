@@ -14,12 +14,17 @@
 #include "launcher/znodes/remote.h"
 #include "launcher/znodes/znode_text.h"
 
-/* A server that lacks transactions of the other one. */
+/* The transactions of the other server that a server lacks. */
+struct missing {
+    const char *name;           /* NULL: it lacks none */
+    int64_t count, first, last; /* their number and range */
+};
+
 struct lag {
-    const char *name;           /* NULL: both have the same transactions */
-    int64_t count, first, last; /* number and range of the missing transactions */
-    int64_t later_epoch;        /* it has begun this epoch without them, so it will never receive them; else 0 */
-    bool is_leader;             /* only with later_epoch */
+    struct missing behind;  /* the server can still receive them */
+    struct missing skipped; /* the server has begun a later epoch without them, so it will never receive them */
+    int64_t later_epoch;    /* that epoch */
+    bool is_leader;         /* that server is the leader */
 };
 
 enum { EXIT_EQUAL = EXIT_DONE, EXIT_DIFFERS = EXIT_FAILED };
@@ -100,10 +105,24 @@ static int recheck(json_t *all, const struct side *a, const struct side *b, size
 
 static void count_record(void *arg, int64_t zxid, struct slice record)
 {
-    struct lag *lag = arg;
+    struct missing *missing = arg;
     (void)record;
-    if (!lag->count++) lag->first = zxid;
-    lag->last = zxid;
+    if (!missing->count++) missing->first = zxid;
+    missing->last = zxid;
+}
+
+/* Finds the last transactions of a lagging server that are not in the history of the server that is ahead. The state of
+ * that server must have been read as of the lagging one's zxid. */
+static int find_skipped(const struct side *ahead, const struct side *lagging, struct lag *lag, char **why)
+{
+    const struct disk_reader *disk = &lagging->state.disk;
+    const int64_t common = ahead->state.zxid, end = lagging->state.zxid;
+    if (common >= end || disk->summary.extent.oldest > common || disk->summary.covered > common) return 0;
+    if (disk_records(disk, common, end, count_record, &lag->skipped, why) != DISK_OK) return EXIT_FAILED;
+
+    if (lag->skipped.count) lag->skipped.name = ahead->name;
+    lag->later_epoch = ahead->state.disk.summary.extent.current_epoch;
+    return 0;
 }
 
 /* Reads the state of the server with the higher zxid again, as of the other's zxid. Checks first whether the other one
@@ -118,17 +137,20 @@ static int go_back(struct side *sides, const struct source *const *from, struct 
     const struct disk_summary other = source_summarize(from[!ahead], NULL);
     const int64_t reached = other.extent.last > both ? other.extent.last : both;
     if (disk_is_known(&other) && reached < newest) {
-        lag->name = sides[!ahead].name;
-        if (disk_records(disk, reached, newest, count_record, lag, why) != DISK_OK) return EXIT_FAILED;
+        struct missing missing = {.name = sides[!ahead].name};
+        if (disk_records(disk, reached, newest, count_record, &missing, why) != DISK_OK) return EXIT_FAILED;
 
         /* The histories have diverged, so an earlier state would hide the difference. */
-        if (lag->count && other.extent.current_epoch > zxid_epoch(lag->last)) {
+        if (missing.count && other.extent.current_epoch > zxid_epoch(missing.last)) {
+            lag->skipped = missing;
             lag->later_epoch = other.extent.current_epoch;
             return 0;
         }
+        lag->behind = missing;
     }
     state_free(&sides[ahead].state);
-    return state_read(&sides[ahead].state, from[ahead], both, why);
+    const int exit = state_read(&sides[ahead].state, from[ahead], both, why);
+    return exit ? exit : find_skipped(&sides[ahead], &sides[!ahead], lag, why);
 }
 
 /* Reads both states. lag: if not NULL, the comparison uses the newest zxid that both servers have. */
@@ -169,21 +191,23 @@ struct diff_lag {
     struct hex first, last;
 };
 
-static json_t *lag_json(const struct lag *lag)
+static json_t *lag_json(const struct missing *lag)
 {
-    if (!lag->name || lag->later_epoch) return json_null();
+    if (!lag->name) return json_null();
     return OBJECT(diff_lag, (server, lag->name), (transactions, lag->count), (first, lag->first), (last, lag->last));
 }
 
 static void put_diverged(struct bytes *out, const struct side *sides, const struct lag *lag)
 {
-    const char *other = sides[lag->name == sides[0].name].name;
+    const struct missing *m = &lag->skipped;
+    if (!m->name) return;
+    const char *other = sides[m->name == sides[0].name].name;
     bytes_printf(out, "%s has %" PRId64 " transaction%s that %s%s lacks; %s has begun epoch %" PRId64 " without %s\n",
-                 other, lag->count, plural(lag->count), lag->is_leader ? "the leader " : "", lag->name, lag->name,
-                 lag->later_epoch, lag->count == 1 ? "it" : "them");
+                 other, m->count, plural(m->count), lag->is_leader ? "the leader " : "", m->name, m->name,
+                 lag->later_epoch, m->count == 1 ? "it" : "them");
 }
 
-static void put_lag(struct bytes *out, const struct lag *lag)
+static void put_lag(struct bytes *out, const struct missing *lag)
 {
     if (!lag->name) return;
     bytes_printf(out, "%s is behind", lag->name);
@@ -213,15 +237,13 @@ static int show(const struct globals *g, const struct side *sides, const struct 
         if (told)
             set_summary(all, sides, settled);
         else
-            FIELD_SET(all, diff_object, behind, lag_json(lag));
+            FIELD_SET(all, diff_object, behind, lag_json(&lag->behind));
         talk_json(all);
     } else {
         struct bytes out = {0};
         for (int i = 0; i < 2 && !(equal && is_one_of_many); i++) put_side(&out, &sides[i]);
-        if (lag->later_epoch)
-            put_diverged(&out, sides, lag);
-        else
-            put_lag(&out, lag);
+        put_lag(&out, &lag->behind);
+        put_diverged(&out, sides, lag);
         differences_put(&out, all, sides[0].name, sides[1].name);
         if (settled)
             bytes_printf(&out, "%zu znode%s differed at first, but matched when read again\n", settled,
@@ -257,7 +279,7 @@ static int require_data(const struct side *sides, const struct lag *lag, char **
     if (!has_no_data(&empty->state)) return 0;
 
     /* The state of the server that is ahead has been read at the other's zxid. */
-    fail_with(why, "%s has no data%s", lag->name ? lag->name : empty->name,
+    fail_with(why, "%s has no data%s", lag->behind.name ? lag->behind.name : empty->name,
               given.at == STATE_NEWEST ? "" : " at that zxid");
     return EXIT_REFUSED;
 }
@@ -275,8 +297,8 @@ static int compare(const struct globals *g, const struct sources *all, const str
     struct lag lag = {0};
     bool files = !from[0]->host && !from[1]->host;
     int exit = read_both(sides, from, given.at, files && !given.newest ? &lag : NULL, &why);
-    const struct source *leader = lag.later_epoch && all->n ? sources_leader(all) : NULL;
-    lag.is_leader = leader && leader->name == lag.name;
+    const struct source *leader = lag.skipped.name && all->n ? sources_leader(all) : NULL;
+    lag.is_leader = leader && leader->name == lag.skipped.name;
     if (!exit && is_one_of_many) exit = require_data(sides, &lag, &why);
     if (exit && is_one_of_many) fail_with(&why, "cannot compare %s with %s: %s", from[1]->name, from[0]->name, why);
     exit = exit ? talk_fail(exit == EXIT_USAGE ? exit : EXIT_REFUSED, why) : show(g, sides, &lag, is_one_of_many);

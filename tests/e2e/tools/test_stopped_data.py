@@ -169,6 +169,12 @@ class DiffAll(Case):
             [result] = self.objects(self.c, "diff", *operands, code=1)
             self.assertEqual((result["behind"], [znode["only"] for znode in result["znodes"] if znode["path"] == "/paid"]), (None, ["zoo3"]))
         self.assertRegex(self.pc(self.c, "diff", "all")[1], r"zoo3 has 1 .* leader zoo[12] lacks")
+
+        # After a write in the new epoch, each log has a transaction that the other one lacks.
+        self.do("cli create /later")
+        [result] = self.objects(self.c, "diff", "leader", "3", code=1)
+        self.assertEqual(result["behind"]["server"], "zoo3")
+        self.assertRegex(self.pc(self.c, "diff", "leader", "3")[1], r"zoo3 has 1 .* leader zoo[12] lacks")
         self.do("start 3", "diff all")
 
     def test_a_server_without_data_is_not_equal(self):
