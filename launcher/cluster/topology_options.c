@@ -236,7 +236,7 @@ static json_t *option_json(const struct stored_option *o, const struct topology 
     if (o->storage == STORED_AS_NUMBER) return json_integer(*number_in(o, t));
 
     char *value = option_format(o, t);
-    json_t *text = value ? json_string(value) : json_null();
+    json_t *text = json_string(value);
     free(value);
     return text;
 }

@@ -35,12 +35,11 @@
         "reconfig", PARAM_FLAG, NULL,                                                                                  \
         "allow membership changes without restarts (reconfigEnabled=true). To run `reconfig`, a client must be a "     \
         "super user, unless you add --set skipACL=yes"),                                                               \
-    ROW(TO, AS_TEXT(groups, "server ids such as 1:2:3,4:5:6,7:8:9", .is_always_stored = true),                         \
+    ROW(TO, AS_TEXT(groups, "server ids such as 1:2:3,4:5:6,7:8:9"),                                                   \
         "groups", PARAM_TEXT, "1:2:3,4:5:6,7:8:9",                                                                     \
         "use hierarchical quorums with these groups of server ids. A quorum needs the votes of more than half of "     \
         "the groups. A group's vote needs more than half of the voting weight in that group"),                         \
-    ROW(TO, AS_TEXT(weights, "one weight per server, such as 3,1,1, or ID=WEIGHT pairs, such as 2=0,4=3",              \
-                    .is_always_stored = true),                                                                         \
+    ROW(TO, AS_TEXT(weights, "one weight per server, such as 3,1,1, or ID=WEIGHT pairs, such as 2=0,4=3"),             \
         "weights", PARAM_TEXT, "3,1,1",                                                                                \
         "voting weights of zoo1, zoo2, ..., or ID=WEIGHT pairs such as 2=0,4=3 (default: 1). A server with weight 0 "  \
         "cannot become leader")
