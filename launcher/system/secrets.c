@@ -123,8 +123,14 @@ static const char *value_word(const char *after, const char *at, const struct se
 
     if (is_quoted && behind[0] == '\\' && behind[1] == at[-1]) behind++;
     if (is_quoted && *behind == at[-1]) behind++;
-    const char *p = behind + (*behind == ',');
-    while (isspace((unsigned char)*p) || (p[0] == '\\' && (p[1] == '\n' || p[1] == '"'))) p++;
+
+    /* Only a list and a backslash continue on the next line. */
+    const bool is_list = *behind == ',';
+    const char *p = behind + is_list;
+    while (isspace((unsigned char)*p) || (p[0] == '\\' && (p[1] == '\n' || p[1] == '"'))) {
+        if (*p == '\n' && !is_list && p[-1] != '\\') return NULL;
+        p++;
+    }
     return p > behind ? p : NULL;
 }
 

@@ -45,6 +45,8 @@ static const char *const texts[][2] = {
     {"\"a --env 'A=b c'\" failed: \"d\"", "\"a --env 'A=***'\" failed: \"d\""},
     {"--env 'A=a b ...\nnext 'line'", "--env 'A=***'\nnext 'line'"},
     {"--env A=it's\nnext 'line'", "--env A=***\nnext 'line'"},
+    {"['--env',\n 'A=a b']", "['--env',\n 'A=***']"},
+    {"unknown option --auth\nValueError:full", NULL},
     {"--env --set", NULL},
     {"'--env=", NULL},
     {"--env PASS", NULL},
