@@ -318,7 +318,7 @@ class Faults(Case):
         self.assertEqual(exact["routine"]["notes"], [])
 
     def test_a_large_routine_is_printed_briefly(self) -> None:
-        lines = self.ok(None, "drill", "--only", "leader-dies", *service("crowded")).splitlines()
+        lines = self.ok(None, "drill", "--only", "leader-dies", "--ready", "children /members >= 1001", *service("crowded")).splitlines()
         self.assertLessEqual(lines.index(""), 10)
         self.assertIn("10000 watches", " ".join(line.strip() for line in lines))
 
