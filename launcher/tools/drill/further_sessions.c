@@ -48,6 +48,7 @@ void further_sessions_take(struct further_sessions *f, const struct drill_trial 
         for (int instance = 0; instance <= o->instances; instance++)
             f->before[instance] = strike->routine->sessions[instance].most;
         f->is_due[strike->instance] = true;
+        f->first_struck = strike->instance;
     } else {
         f->is_due[0] = f->is_due[strike->instance] = false;
     }
@@ -72,7 +73,9 @@ bool further_sessions_next(const struct further_sessions *f, const struct drill_
     /* A lost request strikes the instance that sends it, which may never be the one that is due. */
     if (f->has_leak || f->n_strikes > (2 * o->instances) + 1) return false;
 
-    for (*instance = (int)o->instances; *instance >= 0; --*instance)
-        if (f->is_due[*instance]) return true;
-    return false;
+    for (*instance = (int)o->instances; *instance > 0; --*instance)
+        if (f->is_due[*instance] && *instance != f->first_struck) return true;
+
+    *instance = f->is_due[f->first_struck] ? f->first_struck : 0;
+    return f->is_due[*instance];
 }

@@ -1,9 +1,9 @@
 /* Distinguishes a leak of sessions from a session that an instance opens only once, for example when it first leads.
  * Pure.
  *
- * If a fault leaves further sessions, the lane repeats it. The repetitions strike the same instance again, and then
- * each instance that has gained a session, because that one may lead now. An instance leaks if it gains sessions twice.
- */
+ * If a fault leaves further sessions, the lane repeats it. The repetitions strike each instance that has gained a
+ * session, because that one may lead now. The instance of the first strike comes last, so that a fault of the leader
+ * strikes a leader each time. An instance leaks if it gains sessions twice. */
 #ifndef LAUNCHER_FURTHER_SESSIONS_H
 #define LAUNCHER_FURTHER_SESSIONS_H
 
@@ -15,7 +15,7 @@ struct further_sessions {
     int gains[INSTANCES_MOST + 1];
     int before[INSTANCES_MOST + 1];  /* the sessions before the first strike */
     bool is_due[INSTANCES_MOST + 1]; /* a repetition must strike it. For 0, any strike is enough */
-    int first_gainer;
+    int first_struck, first_gainer;
 
     bool has_leak;
     int leaker; /* with has_leak */

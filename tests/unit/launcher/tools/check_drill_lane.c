@@ -8,6 +8,7 @@
 #include "base/xalloc.h"
 #include "launcher/system/exits.h"
 #include "launcher/tools/drill/drill_notes.h"
+#include "launcher/tools/drill/further_sessions.h"
 #include "launcher/tools/drill/testbed_driver.h"
 #include "tests/lib/unit.h"
 #include "wire/proto.h"
@@ -530,6 +531,19 @@ TEST(a_session_that_is_opened_once_gets_a_note_and_a_leak_keeps_its_first_number
     ck_assert_int_eq(FIELD(difference, drill_difference, expected), 1);
     ck_assert_int_eq(FIELD(difference, drill_difference, found), 2);
     ck_assert_ptr_null(line_with("topic", 0));
+}
+
+/* Otherwise a repetition would strike an instance that only waits for the lead, which is another fault. */
+TEST(the_instance_of_the_first_strike_is_repeated_last)
+{
+    const struct drill_options o = {.instances = 3};
+    struct further_sessions f = {.n_strikes = 1, .first_struck = 3, .is_due = {[1] = true, [3] = true}};
+    int instance;
+    ck_assert(further_sessions_next(&f, &o, &instance) && instance == 1);
+    f.is_due[1] = false;
+    ck_assert(further_sessions_next(&f, &o, &instance) && instance == 3);
+    f.is_due[3] = false;
+    ck_assert(!further_sessions_next(&f, &o, &instance));
 }
 
 TEST(a_poll_at_any_moment_of_within_replaces_a_watch_but_the_read_of_the_event_does_not)
