@@ -50,8 +50,20 @@ static bool has_unrecorded_realm(const struct made_record *record)
     return has;
 }
 
+/* Returns true for the certificate of a server that is no member, which is not written. */
+static bool is_of_other_server(const struct cluster *c, const char *name)
+{
+    if (!file_name_matches("zoo#*", name)) return false;
+
+    long id = strtol(name + strlen("zoo"), NULL, 10);
+    for (size_t i = 0; i < c->n; i++)
+        if (c->members[i].id == id) return false;
+    return true;
+}
+
 /* Appends the paths of the files that match one of the patterns, and that the record lacks. */
-static void put_unrecorded(struct bytes *b, const struct made_record *record, const char *patterns)
+static void put_unrecorded(struct bytes *b, const struct cluster *c, const struct made_record *record,
+                           const char *patterns)
 {
     struct folder_list files = folder_list(SECURITY_FOLDER);
     for (size_t i = 0; i < files.n; i++) {
@@ -60,14 +72,15 @@ static void put_unrecorded(struct bytes *b, const struct made_record *record, co
         while (rest && !matches) matches = file_name_matches(strsep(&rest, " "), files.names[i]);
         free(copy);
 
-        if (matches && !is_recorded(record, files.names[i]))
+        if (matches && !is_of_other_server(c, files.names[i]) && !is_recorded(record, files.names[i]))
             bytes_printf(b, "%s" SECURITY_FOLDER "/%s", b->len ? ", " : "", files.names[i]);
     }
     folder_list_free(&files);
 }
 
-bool foreign_files_check(const struct topology *t, char **why)
+bool foreign_files_check(const struct cluster *c, char **why)
 {
+    const struct topology *t = &c->topology;
     bool writes_files = t->tls || t->sasl || t->kerberos;
     if (!writes_files || access(SECURITY_FOLDER, F_OK) != 0) return true;
 
@@ -75,11 +88,11 @@ bool foreign_files_check(const struct topology *t, char **why)
     struct bytes paths = {0};
     struct made_record record = made_read(".");
     if (t->tls && !has_unrecorded_authority(&record)) {
-        if (!security_has_authority()) put_unrecorded(&paths, &record, AUTHORITY_FILES);
-        put_unrecorded(&paths, &record, CERTIFICATE_FILES);
+        if (!security_has_authority()) put_unrecorded(&paths, c, &record, AUTHORITY_FILES);
+        put_unrecorded(&paths, c, &record, CERTIFICATE_FILES);
     }
-    if (t->sasl && !security_has_users()) put_unrecorded(&paths, &record, SASL_FILES);
-    if (t->kerberos && !has_unrecorded_realm(&record)) put_unrecorded(&paths, &record, KERBEROS_FILES " kdc");
+    if (t->sasl && !security_has_users()) put_unrecorded(&paths, c, &record, SASL_FILES);
+    if (t->kerberos && !has_unrecorded_realm(&record)) put_unrecorded(&paths, c, &record, KERBEROS_FILES " kdc");
     made_free(&record);
     if (paths.len == 0) return true;
 

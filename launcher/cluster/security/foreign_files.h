@@ -3,7 +3,7 @@
 #ifndef LAUNCHER_FOREIGN_FILES_H
 #define LAUNCHER_FOREIGN_FILES_H
 
-#include "launcher/cluster/topology.h"
+#include "launcher/cluster/cluster.h"
 
 /* The names that each option writes there. They are patterns of file_name_matches(), separated by blanks. */
 #define AUTHORITY_FILES "ca.pem ca.key ca.p12 ca.jks"
@@ -14,8 +14,8 @@
 #define KERBEROS_FILES                                                                                                 \
     "kerberos-jaas.conf client-kerberos-jaas.conf krb5.conf service.keytab quorum.keytab client.keytab client.ccache"
 
-/* Returns false with *why if the options of this topology would replace a file that the launcher has not made. */
-[[nodiscard]] bool foreign_files_check(const struct topology *t, char **why);
+/* Returns false with *why if the options of this cluster would replace a file that the launcher has not made. */
+[[nodiscard]] bool foreign_files_check(const struct cluster *c, char **why);
 /* Returns true if the launcher has made the certificate with this name, such as "zoo1.pem". */
 bool certificate_is_ours(const char *name);
 

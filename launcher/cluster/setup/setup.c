@@ -59,7 +59,7 @@ static bool prepare_attached(struct cluster *c, struct failure *f)
 
 static bool spare_users_files(const struct cluster *c, struct failure *f)
 {
-    return foreign_files_check(&c->topology, &f->text) || failure_set_exit(f, EXIT_REFUSED);
+    return foreign_files_check(c, &f->text) || failure_set_exit(f, EXIT_REFUSED);
 }
 
 bool cluster_prepare(struct cluster *c, size_t n, find_abandoned_fn *find, struct ports *ports, struct failure *f)

@@ -51,6 +51,13 @@ class ForeignFiles(launcher_case.Case):
         self.ok(self.at, "remove", "3")
         self.assertEqual(mine.read_text(), "mine\n")
 
+    def test_add_refuses_to_replace_a_certificate_of_the_user(self):
+        mine = self.write("security/zoo4.pem")
+        self.ok(self.at, "up", "3", "--fast", "--tls")
+        self.assertEqual((self.pc(self.at, "add")[0], mine.read_text()), (4, "mine\n"))
+        mine.unlink()
+        self.ok(self.at, "add")
+
     def test_spawn_appends_to_a_foreign_log_and_empties_its_own(self):
         foreign, own = self.write("logs/service-a.log"), self.top / "logs/service-b.log"
         self.ok(self.at, "up", "1", "--fast")
