@@ -88,7 +88,7 @@ class Start(Case):
             self.assertEqual(("CRLF" in message, "--restart" in message), (True, False), message)
 
         script.write_bytes(b"#!/bin/sh\nexit 0\n")
-        self.do("spawn a -- ./start.sh")
+        self.do("spawn a --lazy -- ./start.sh")
 
     def test_names_and_the_limit(self):
         for number in range(32):
