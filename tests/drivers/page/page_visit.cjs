@@ -51,7 +51,8 @@ module.exports = {
     await press("Kill the leader");
     await look("kill", /^zoo3 \(leader\) killed/, [".replaying", '[data-log="3"] .bad'], ["#latest .headline", ...STEPS]);
     await page.keyboard.press("Escape");
-    await look("killed", /^zoo3 \(leader\) killed/, ["body:not(.replaying)"], ["#latest :is(.effect:not(:empty), .clients)", "#chart"]);
+    await look("killed", /^zoo3 \(leader\) killed/, [ "body:not(.replaying)" ],
+               [ "#latest :is(.effect, .clients):not(:empty)", "#chart" ]);
     await press("Start zoo3");
     await look("start", /^zoo3 .*started/, served("zoo3"), STEPS);
     await press("Stop traffic");
