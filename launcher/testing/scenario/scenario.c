@@ -17,6 +17,7 @@
 #include "launcher/system/spawn.h"
 #include "launcher/system/text.h"
 #include "os/clock.h"
+#include "os/files/text.h"
 #include "os/screen.h"
 
 #define REPORT_VARIABLE "PSEUDO_CLUSTER_REPORT"
@@ -100,7 +101,32 @@ static bool ends_after_assertion(const char *end)
     return line && strncmp(line, ": assert ", strlen(": assert ")) == 0 && strstr(line, "||");
 }
 
-json_t *scenario_read(const char *folder, pid_t shell, const char *end)
+/* Returns the number of lines such as `assert ... || failed=1`. */
+static int count_collecting_lines(const struct script *script)
+{
+    int n = 0;
+    for (struct slice rest = bytes_slice(&script->text), line; text_line(&rest, &line);) {
+        char *text = xasprintf("%.*s", SLICE_ARG(line));
+        const char *assertion = strstr(text, "assert ");
+        n += assertion && strstr(assertion, "||") && text[strspn(text, " \t")] != '#';
+        free(text);
+    }
+    return n;
+}
+
+/* A script can collect its failures with ||, and fail later. Any false assertion can then be the cause. */
+static void judge_collected(json_t *all, const struct script *script, const char *end)
+{
+    bool ends_there = ends_after_assertion(end), collects = count_collecting_lines(script) > (int)ends_there;
+    for (size_t i = 0; i < json_array_size(all); i++) {
+        json_t *one = json_array_get(all, i);
+        bool can_be_cause = collects || (ends_there && i + 1 == json_array_size(all));
+        if (can_be_cause && !FIELD(one, scenario_check_object, passed))
+            FIELD_SET(one, scenario_check_object, handled, false);
+    }
+}
+
+json_t *scenario_read(const char *folder, pid_t shell, const struct script *failed_script, const char *end)
 {
     char *path = report_path(folder), *line = NULL;
     size_t room = 0;
@@ -118,8 +144,7 @@ json_t *scenario_read(const char *folder, pid_t shell, const char *end)
         json_decref(test);
     }
     judge_unmarked(all, shell, end);
-    if (failed && failed == json_array_get(all, json_array_size(all) - 1) && ends_after_assertion(end))
-        FIELD_SET(failed, scenario_check_object, handled, false);
+    if (failed_script) judge_collected(all, failed_script, end);
 
     if (f) fclose(f);
     free(line);

@@ -45,9 +45,9 @@ struct scenario_check_object {
     bool handled;   /* it has failed, and the script has tested that result, as in `if assert ...` */
 };
 
-/* Returns the results as a new array of struct scenario_check_object. shell: the pid that the script had. end: the
- * result of script_end_read(), or NULL. */
-json_t *scenario_read(const char *folder, pid_t shell, const char *end);
+/* Returns the results as a new array of struct scenario_check_object. shell: the pid that the script had.
+ * failed_script: NULL if it has succeeded. end: the result of script_end_read(), or NULL. */
+json_t *scenario_read(const char *folder, pid_t shell, const struct script *failed_script, const char *end);
 /* Returns true if an element of that array has failed, and the script has not tested that. It accepts NULL. */
 bool scenario_is_unhandled(const json_t *assertion);
 

@@ -283,7 +283,8 @@ static const char *other_engine(const struct run_request *w, const struct cluste
 /* Returns the exit code of `run`. */
 static int report(const struct run_request *w, struct cluster_handle *ensemble)
 {
-    json_t *assertions = w->scenario ? scenario_read(ensemble->cluster.dir, shell, script_end) : NULL;
+    const struct script *failed_script = scenario.exit ? &w->script : NULL;
+    json_t *assertions = w->scenario ? scenario_read(ensemble->cluster.dir, shell, failed_script, script_end) : NULL;
     bool ends_with_assertion = scenario_is_unhandled(json_array_get(assertions, json_array_size(assertions) - 1)) &&
                                script_end && strstr(script_end, "assert");
     char *skipped = w->scenario && !scenario.exit ? script_skip_reason(ensemble->cluster.dir) : NULL;

@@ -61,7 +61,7 @@ class Scenario(Case):
         with open(script, "w") as f:
             f.write("import os, sys\nsys.path.insert(0, %r)\nimport wire\nhost, port = os.environ['ZOOKEEPER_CONNECT'].split(',')[0].rsplit(':', 1)\n"
                     "c = wire.Conn((host, int(port)))\nc.connect()\nfor i, d in enumerate(%r):\n    c.create('/d%%d' %% i, d)\n" % (os.path.dirname(wire.__file__), data))
-        asserted = "".join("assert znode /d%d = x &\nwait\n" % i for i in range(len(data)))
+        asserted = "".join("assert znode /d%d = x || :\n" % i for i in range(len(data)))
         status, out, err = self.run_script("%s %s\n%sassert znode /d1 \"$(printf '\\377\\376')\" >/dev/null\nfalse\n" % (shlex.quote(sys.executable), script, asserted),
                                            "--tap", "--junit", junit)
         self.assertEqual(status, 1, err)

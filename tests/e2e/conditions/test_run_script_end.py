@@ -95,6 +95,13 @@ class End(Case):
         status, _, err = self.run_script(f". '{library}'\nx=$(false; true)\n", "#!/bin/bash\n")
         self.assertEqual(status, 0, err)
 
+    def test_collected_failures_stay_failures(self) -> None:
+        text = "assert serving 8 || failed=1\nassert serving 1 || failed=1\nexit ${failed:-0}\n"
+        for first in BASH, DASH:
+            status, tap, _ = self.run_script(text, first)
+            results = [line.split(" - ")[0] for line in tap if line.startswith(("ok", "not ok"))]
+            self.assertEqual((status, results), (1, ["not ok 1", "ok 2", "not ok 3"]), first)
+
     def test_only_the_last_assertion_fails(self) -> None:
         for last in ("assert serving 8", "assert serving 8 || exit 1", "pseudo-cluster assert serving 8",
                      "sh -ec 'pseudo-cluster \"$0\"ert serving 8' ass"):
