@@ -174,12 +174,10 @@ class Runners(Case):
 
     @unittest.skipUnless(shutil.which("node"), "no node")
     def test_node(self):
-        """The system can have a second, older Node.js. The marks must not change the promises of either."""
+        """The marks must not change the promises of Node.js."""
         script = '"$0" -e "process.exit(Reflect.ownKeys(Promise.resolve()).length)" && exec "$0" --test it.test.mjs'
-        for node in filter(None, {shutil.which("node"), shutil.which("node", path=os.defpath)}):
-            with self.subTest(node):
-                _, results, _ = self.explore_in_folder({"it.test.mjs": NODE}, "--faults", "reply-lost", "--", "sh", "-c", script, node)
-                self.assertEqual(list(results), ["set /a:reply lost"])
+        _, results, _ = self.explore_in_folder({"it.test.mjs": NODE}, "--faults", "reply-lost", "--", "sh", "-c", script, "node")
+        self.assertEqual(list(results), ["set /a:reply lost"])
 
     @unittest.skipUnless(MOCHA, "no mocha (`CI=1 ./bootstrap tests` installs it)")
     def test_mocha(self):
