@@ -1,5 +1,5 @@
 """Options for JVMs in tests: little memory, only the fast compiler, and an AOT cache of the classes of Apache ZooKeeper, which saves most
-of the time for loading and linking them. The first test that needs this archive creates it. Java loads the whole archive at each start, so the
+of the time for loading and linking them. If CI is set, the first test that needs this archive creates it. Java loads the whole archive at each start, so the
 classes of TLS and of the admin server are only in a second archive, the large one."""
 from __future__ import annotations
 
@@ -47,6 +47,9 @@ def flags(class_path: str, stem: str, port: Callable[[], int], large: bool = Fal
     it is not used. The JVM silently ignores an archive of another Java version or other jars, and then starts slowly."""
     archive = Path(stem + ("-large.aot" if large else "-small.aot"))
     if not archive.exists():
+        # The archives take a minute to create, which only a run of all rings regains.
+        if not os.environ.get("CI"):
+            return common_options()
         with open(f"{archive}.lock", "w") as lock:
             try:
                 fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
