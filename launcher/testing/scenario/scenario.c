@@ -83,22 +83,15 @@ static void take_mark(json_t *failed, const char *line, bool *has_result)
 
 /* Decides about the assertions that no function has run. Only the last one can have ended the script. If the shell
  * itself has started it, then it is on the last line. */
-static void judge_unmarked(json_t *all, pid_t shell, const char *end)
+static void judge_unmarked(json_t *all, pid_t shell, const struct script_end *end)
 {
     for (size_t i = 0; i < json_array_size(all); i++) {
         json_t *one = json_array_get(all, i);
         if (FIELD(one, scenario_check_object, passed) || FIELD_HAS(one, scenario_check_object, handled)) continue;
 
-        bool is_elsewhere = FIELD(one, scenario_check_object, parent) == shell && end && !strstr(end, "assert");
+        bool is_elsewhere = FIELD(one, scenario_check_object, parent) == shell && end->text && !end->has_assertion;
         FIELD_SET(one, scenario_check_object, handled, i + 1 < json_array_size(all) || is_elsewhere);
     }
-}
-
-/* Returns true if the script has ended in a line such as `assert ... || exit 1`. */
-static bool ends_after_assertion(const char *end)
-{
-    const char *line = end ? strstr(end, ": ") : NULL;
-    return line && strncmp(line, ": assert ", strlen(": assert ")) == 0 && strstr(line, "||");
 }
 
 /* Returns the number of lines such as `assert ... || failed=1`. */
@@ -115,9 +108,9 @@ static int count_collecting_lines(const struct script *script)
 }
 
 /* A script can collect its failures with ||, and fail later. Any false assertion can then be the cause. */
-static void judge_collected(json_t *all, const struct script *script, const char *end)
+static void judge_collected(json_t *all, const struct script *script, const struct script_end *end)
 {
-    bool ends_there = ends_after_assertion(end), collects = count_collecting_lines(script) > (int)ends_there;
+    bool ends_there = end->tests_assertion, collects = count_collecting_lines(script) > (int)ends_there;
     for (size_t i = 0; i < json_array_size(all); i++) {
         json_t *one = json_array_get(all, i);
         bool can_be_cause = collects || (ends_there && i + 1 == json_array_size(all));
@@ -126,7 +119,7 @@ static void judge_collected(json_t *all, const struct script *script, const char
     }
 }
 
-json_t *scenario_read(const char *folder, pid_t shell, const struct script *failed_script, const char *end)
+json_t *scenario_read(const char *folder, pid_t shell, const struct script *failed_script, const struct script_end *end)
 {
     char *path = report_path(folder), *line = NULL;
     size_t room = 0;

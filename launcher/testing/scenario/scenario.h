@@ -11,7 +11,7 @@
 
 #include "base/bytes.h"
 #include "launcher/testing/output/capture.h"
-#include "launcher/testing/scenario/script.h"
+#include "launcher/testing/scenario/script_end.h"
 
 /* A test in a report. Strings are borrowed. */
 struct scenario_test {
@@ -46,8 +46,9 @@ struct scenario_check_object {
 };
 
 /* Returns the results as a new array of struct scenario_check_object. shell: the pid that the script had.
- * failed_script: NULL if it has succeeded. end: the result of script_end_read(), or NULL. */
-json_t *scenario_read(const char *folder, pid_t shell, const struct script *failed_script, const char *end);
+ * failed_script: NULL if it has succeeded. end: the result of script_end_read(), or empty. */
+json_t *scenario_read(const char *folder, pid_t shell, const struct script *failed_script,
+                      const struct script_end *end);
 /* Returns true if an element of that array has failed, and the script has not tested that. It accepts NULL. */
 bool scenario_is_unhandled(const json_t *assertion);
 

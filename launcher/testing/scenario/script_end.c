@@ -1,36 +1,44 @@
-/* The traps append the record "@LINE FILE" to the file of the failures. */
+/* The traps append the record "@LINE NAME FILE" to the file of the failures. NAME is that of the command, or empty. No
+ * other text of the script is recorded, because each argument and each assignment can contain a secret. */
 #include "launcher/testing/scenario/script_end.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/xalloc.h"
-#include "launcher/system/secrets.h"
 #include "os/files/text.h"
 
-/* The place is that of the innermost caller outside of our functions. The argument is the depth of subshells
- * at which the caller is the script itself. */
+/* The place is that of the innermost caller outside of our functions. The first argument is the depth of subshells
+ * at which the caller is the script itself. The second one is the command, whose first word counts if it is a name. */
 static const char bash_function[] =
     "pseudo_cluster_note_end() {\n"
-    "    local i=1\n"
+    "    local i=1 name=${2%% *}\n"
     "    while [[ ${BASH_SOURCE[i]-} = \"${BASH_SOURCE[0]}\" ]]; do i=$((i + 1)); done\n"
     "    [[ $BASH_SUBSHELL = $1 && ${BASH_SOURCE[i]-} ]] || return 0\n"
-    "    printf '@%s %s\\n' \"${BASH_LINENO[i - 1]}\" \"${BASH_SOURCE[i]}\" >>\"$pseudo_cluster_failures\" || :\n"
+    "    [[ $i = 1 ]] || name=${pseudo_cluster_last:-${FUNCNAME[i - 1]}}\n"
+    "    case $name in return | *[![:alnum:]_./-]*) name= ;; esac\n"
+    "    printf '@%s\\n' \"${BASH_LINENO[i - 1]} $name ${BASH_SOURCE[i]}\" >>\"$pseudo_cluster_failures\" || :\n"
     "}\n";
-static const char bash_error_trap[] = "trap '{ case $- in *e*) pseudo_cluster_note_end 0 ;; esac; } 2>/dev/null' ERR\n";
+
+/* A pipeline gets no name, because BASH_COMMAND need not be the part that has failed. */
+static const char bash_error_trap[] = "trap '{ case $- in *e*) pseudo_cluster_note_end 0 "
+                                      "\"${PIPESTATUS[1]+|}$BASH_COMMAND\" ;; esac; } 2>/dev/null' ERR\n";
 
 /* The substitution is empty, and keeps the status. A trap for EXIT would run after bash has lost the place, and one for
  * DEBUG would change the status of `exit` in a trap of the script. */
 static const char bash_exit_alias[] =
-    "alias exit='exit $(set -- $?; pseudo_cluster_note_end 1 2>/dev/null || :; \\exit \"$1\")'\n";
+    "alias exit='exit $(set -- $?; pseudo_cluster_note_end 1 exit 2>/dev/null || :; \\exit \"$1\")'\n";
 
+/* zsh tells a trap only the names of functions. The first two calls are those of the trap. */
 static const char zsh_traps[] =
     "pseudo_cluster_note_end() {\n"
     "    [[ $ZSH_SUBSHELL = 0 ]] || return 0\n"
-    "    local place\n"
+    "    setopt local_options no_ksh_arrays\n"
+    "    local place name= i=0\n"
     "    for place in \"${funcfiletrace[@]}\"; do\n"
+    "        [[ $((++i)) -le 2 ]] || name=${pseudo_cluster_last:-${funcstack[i]}}\n"
     "        [[ ${place%:*} = */run/verbs.sh ]] && continue\n"
-    "        printf '@%s %s\\n' \"${place##*:}\" \"${place%:*}\" >>\"$pseudo_cluster_failures\"\n"
+    "        printf '@%s\\n' \"${place##*:} $name ${place%:*}\" >>\"$pseudo_cluster_failures\"\n"
     "        break\n"
     "    done\n"
     "    return 0\n"
@@ -64,45 +72,51 @@ void script_end_put_traps(struct bytes *b, const struct script *s)
     if (!has_other_exit) bytes_printf(b, "%s", bash_exit_alias);
 }
 
-/* Returns the text for the record "LINE FILE", which the caller frees. */
-static char *place_text(const struct script *s, const char *record)
+static void judge_line(struct script_end *end, const struct script *s, long number)
 {
-    char *file = NULL;
-    long number = strtol(record, &file, 10);
-    file += *file == ' ';
+    struct slice rest = bytes_slice(&s->text), line = SLICE_OF("");
+    for (long i = 0; i < number && text_line(&rest, &line); i++) continue;
+
+    char *text = xasprintf("%.*s", SLICE_ARG(line));
+    end->has_assertion |= strstr(text, "assert") != NULL;
+    end->tests_assertion = strncmp(text + strspn(text, " \t"), "assert ", strlen("assert ")) == 0 && strstr(text, "||");
+    free(text);
+}
+
+/* Reads the record "LINE NAME FILE", and modifies it. */
+static struct script_end end_at_place(const struct script *s, char *record)
+{
+    const char *number = strsep(&record, " "), *name = strsep(&record, " "), *file = record;
+    if (!file) return (struct script_end){};
+    if (strcmp(name, SCRIPT_LIST) == 0) name = "";
 
     const char *base = strrchr(file, '/');
     bool is_copy = s->needs_copy && base && strcmp(base, "/" SCRIPT_COPY) == 0;
-    if (!is_copy && strcmp(file, s->path) != 0) return xasprintf("line %ld of %s", number, file);
-
-    struct slice rest = bytes_slice(&s->text), line = SLICE_OF("");
-    for (long i = 0; i < number && text_line(&rest, &line); i++) continue;
-    char *text = xasprintf("%.*s", SLICE_ARG(line));
-    char *place = xasprintf("line %ld: %s", number, text + strspn(text, " \t"));
-    free(text);
-    return place;
+    bool is_script = is_copy || strcmp(file, s->path) == 0;
+    struct script_end end = {.text = xasprintf("line %s%s%s%s%s", number, is_script ? "" : " of ",
+                                               is_script ? "" : file, *name ? ": " : "", name),
+                             .has_assertion = strcmp(name, "assert") == 0};
+    if (is_script) judge_line(&end, s, strtol(number, NULL, 10));
+    return end;
 }
 
-char *script_end_read(const struct script *s, const char *folder)
+struct script_end script_end_read(const struct script *s, const char *folder)
 {
-    char *path = xasprintf("%s/run/" SCRIPT_FAILURES, folder), *end = NULL, *function = NULL;
+    char *path = xasprintf("%s/run/" SCRIPT_FAILURES, folder), *function = NULL;
+    struct script_end end = {};
     struct bytes records;
     bool has_records = text_read(&records, path, "file", NULL) == 0;
 
     /* A trap of the script can fail or call `exit` after the command that has ended the script. */
-    for (struct slice rest = bytes_slice(&records), line; has_records && !end && text_line(&rest, &line);) {
+    for (struct slice rest = bytes_slice(&records), line; has_records && !end.text && text_line(&rest, &line);) {
         char *record = xasprintf("%.*s", SLICE_ARG(line));
-        if (*record == '@') end = place_text(s, record + 1);
-
         free(function);
         function = *record == '-' && strcmp(record + 1, SCRIPT_LIST) != 0 ? xstrdup(record + 1) : NULL;
+        if (*record == '@') end = end_at_place(s, record + 1);
         free(record);
     }
 
-    char *masked = end || function ? secrets_masked(end ? end : function) : NULL;
-    free(end);
-    free(function);
     text_free(&records);
     free(path);
-    return masked;
+    return function ? (struct script_end){.text = function, .has_assertion = strcmp(function, "assert") == 0} : end;
 }

@@ -8,8 +8,14 @@
 /* Appends the shell code that records the end. It uses the variables of script_prepare(). */
 void script_end_put_traps(struct bytes *b, const struct script *s);
 
-/* Returns a text such as "line 4: false" or "wait", which the caller frees; NULL if the shell has reported
- * nothing. */
-char *script_end_read(const struct script *s, const char *folder);
+/* The text is for reports. It has no arguments of the command, because they can be secret. */
+struct script_end {
+    char *text;           /* such as "line 4: false", "line 4" or "wait"; NULL if the shell has reported nothing */
+    bool has_assertion;   /* the command is `assert`, or its line contains that word */
+    bool tests_assertion; /* the line is one like `assert ... || exit 1` */
+};
+
+/* The caller frees the text. */
+[[nodiscard]] struct script_end script_end_read(const struct script *s, const char *folder);
 
 #endif

@@ -100,7 +100,7 @@ static struct run_process {
 } command, scenario, traffic;
 
 static pid_t shell;      /* the pid that the scenario had */
-static char *script_end; /* of script_end_read(), if the shell has failed */
+static struct script_end script_end; /* empty unless the shell has failed */
 
 static struct sandbox sandbox;
 static json_t *discarded; /* of sandbox_discarded() */
@@ -284,9 +284,9 @@ static const char *other_engine(const struct run_request *w, const struct cluste
 static int report(const struct run_request *w, struct cluster_handle *ensemble)
 {
     const struct script *failed_script = scenario.exit ? &w->script : NULL;
-    json_t *assertions = w->scenario ? scenario_read(ensemble->cluster.dir, shell, failed_script, script_end) : NULL;
-    bool ends_with_assertion = scenario_is_unhandled(json_array_get(assertions, json_array_size(assertions) - 1)) &&
-                               script_end && strstr(script_end, "assert");
+    json_t *assertions = w->scenario ? scenario_read(ensemble->cluster.dir, shell, failed_script, &script_end) : NULL;
+    bool ends_with_assertion =
+        scenario_is_unhandled(json_array_get(assertions, json_array_size(assertions) - 1)) && script_end.has_assertion;
     char *skipped = w->scenario && !scenario.exit ? script_skip_reason(ensemble->cluster.dir) : NULL;
     const struct run_process *job = w->command ? &command : &scenario;
     const struct test_result test = {.command = w->command,
@@ -295,7 +295,7 @@ static int report(const struct run_request *w, struct cluster_handle *ensemble)
                                      .took_us = job->took_us,
                                      .script = w->scenario,
                                      .script_exit = scenario.exit,
-                                     .script_end = ends_with_assertion ? NULL : script_end,
+                                     .script_end = ends_with_assertion ? NULL : script_end.text,
                                      .skipped = skipped,
                                      .engine = other_engine(w, ensemble),
                                      .assertions = assertions,
@@ -328,7 +328,7 @@ static int report(const struct run_request *w, struct cluster_handle *ensemble)
     int exit = run_report(&outcome, ensemble, &w->report);
     run_outcome_free(&outcome);
     json_decref(assertions);
-    free(script_end);
+    free(script_end.text);
     free(skipped);
     return exit;
 }

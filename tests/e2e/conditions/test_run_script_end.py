@@ -9,13 +9,13 @@ BASH, DASH, ZSH = "", "#!/bin/dash\n", "#!/bin/zsh\n"
 
 
 class Case(launcher_case.Case):
-    def run_script(self, text: str, first: str = BASH) -> tuple[int, list[str], str]:
+    def run_script(self, text: str, first: str = BASH, *options: str) -> tuple[int, list[str], str]:
         """Returns the exit code, the lines of TAP after the plan, and the messages. The text begins at line 2."""
         if first and not shutil.which(first[2:-1]):
             self.skipTest(first[7:-1] + " is not installed")
         path = pathlib.Path(self.folder, "scenario.sh")
         path.write_text((first or "\n") + text)
-        status, out, err = self.pc(None, "run", "-n", "1", "--tap", "--faults", str(path))
+        status, out, err = self.pc(None, "run", "-n", "1", "--tap", "--faults", str(path), *options)
         return status, [line.strip() for line in out.splitlines()[2:]], err
 
 
@@ -67,17 +67,42 @@ class End(Case):
 
     def test_a_handled_assertion_is_not_the_cause(self) -> None:
         self.assert_ends(self.HANDLED + "false\n", "1 (line 3: false)")
-        self.assert_ends(self.HANDLED + "(exit 3) || exit\n", "3 (line 3: (exit 3) || exit)")
+        self.assert_ends(self.HANDLED + "(exit 3) || exit\n", "3 (line 3: exit)")
         by_its_program = self.HANDLED.replace("assert", "pseudo-cluster assert")
         self.assert_ends(by_its_program + "false\n", "1 (line 3: false)")
+
+    def test_a_command_that_has_not_failed_is_not_named(self) -> None:
+        self.assert_ends(self.HANDLED + "true; false\n", "1 (line 3: false)")
+        self.assert_ends(self.HANDLED + "set -o pipefail; false | true\n", "1 (line 3)")
+        self.assert_ends(self.HANDLED + "f() { return 3; }; f\n", "3 (line 3)")
+
+    def assert_no_secret(self, text: str, first: str) -> None:
+        page, junit = pathlib.Path(self.folder, "report.html"), pathlib.Path(self.folder, "report.xml")
+        status, tap, err = self.run_script(text, first, "--report", str(page), "--junit", str(junit))
+        self.assertEqual(status, 1, text)
+        for report in "".join(tap), err, page.read_text(), junit.read_text():
+            self.assertIn("(line ", " ".join(report.split()), text)
+            self.assertFalse("hunter2" in report, text)
+
+    def test_reports_omit_the_secrets_of_the_line(self) -> None:
+        for text in ("P=hunter2; false\n", "P=hunter2 false\n", "false -u me:hunter2\n", "false \\\nhunter2\n",
+                     "false 'a\nhunter2 b'\n", "P=$(echo hunter2; false)\n", "false<<<hunter2\n", "exit 1 # hunter2\n"):
+            self.assert_no_secret(text, BASH)
+
+    @harness.slow
+    def test_reports_omit_the_secrets_of_a_line_of_zsh(self) -> None:
+        self.assert_no_secret("P=hunter2; false -u me:hunter2\n", ZSH)
 
     @harness.slow
     def test_each_shell_names_what_it_can(self) -> None:
         wait = "wait znode /none --timeout 10ms"
         for first in BASH, ZSH:
             with self.subTest(first):
-                self.assert_ends(f"{self.HANDLED}f() {{\n  {wait}\n}}\nf\n", f"5 (line 4: {wait})", first)
-                self.assert_ends(f"{self.HANDLED}{wait} && true\ntrue\n", f"5 (line 3: {wait} && true)", first)
+                self.assert_ends(f"{self.HANDLED}f() {{\n  {wait}\n}}\nf\n", "5 (line 4: wait)", first)
+                self.assert_ends(f"{self.HANDLED}{wait} && true\ntrue\n", "5 (line 3: wait)", first)
+                self.assert_ends(f"{self.HANDLED}assert serving 1 && false && true\ntrue\n", "1 (line 3)", first)
+                self.assert_ends(f"{self.HANDLED}cli get /none\n", "1 (line 3: cli)", first)
+        self.assert_ends(f"{self.HANDLED}false\n", "1 (line 3)", ZSH)
         self.assert_ends(f"{self.HANDLED}{wait}\n", "5 (wait)", DASH)
         self.assert_ends(f"{self.HANDLED}false\n", "1", DASH)
 
