@@ -89,7 +89,7 @@ static void judge_unmarked(json_t *all, pid_t shell, const struct script_end *en
         json_t *one = json_array_get(all, i);
         if (FIELD(one, scenario_check_object, passed) || FIELD_HAS(one, scenario_check_object, handled)) continue;
 
-        bool is_elsewhere = FIELD(one, scenario_check_object, parent) == shell && end->text && !end->has_assertion;
+        bool is_elsewhere = FIELD(one, scenario_check_object, parent) == shell && end->is_other_command;
         FIELD_SET(one, scenario_check_object, handled, i + 1 < json_array_size(all) || is_elsewhere);
     }
 }
@@ -107,10 +107,13 @@ static int count_collecting_lines(const struct script *script)
     return n;
 }
 
-/* A script can collect its failures with ||, and fail later. Any false assertion can then be the cause. */
+/* A script can collect its failures with || or without -e, and fail later. Any false assertion can then be the cause.
+ */
 static void judge_collected(json_t *all, const struct script *script, const struct script_end *end)
 {
-    bool ends_there = end->tests_assertion, collects = count_collecting_lines(script) > (int)ends_there;
+    bool ends_there = end->tests_assertion;
+    bool collects =
+        count_collecting_lines(script) > (int)ends_there || strstr((const char *)script->text.data, "set +e");
     for (size_t i = 0; i < json_array_size(all); i++) {
         json_t *one = json_array_get(all, i);
         bool can_be_cause = collects || (ends_there && i + 1 == json_array_size(all));

@@ -222,7 +222,8 @@ static void put_conditions(struct bytes *b)
 }
 
 /* A failed command appends "-NAME" to the file. The next command exits the shell because of -e, unless the script tests
- * the result, so only then "+NAME" follows. A signal is no failure, because `head` and `kill $!` cause one. */
+ * the result, so only then "+NAME" follows. Without -e, as in a substitution of bash, that proves no test of an
+ * assertion. A signal is no failure, because `head` and `kill $!` cause one. */
 static void put_failure_function(struct bytes *b)
 {
     bytes_printf(b, "pseudo_cluster_mark() {\n"
@@ -235,7 +236,7 @@ static void put_failure_function(struct bytes *b)
                     "    pseudo_cluster_mark \"${3-" SCRIPT_MARK_FAILED "}\" \"$1\" \"$2\"\n"
                     "    (exit \"$1\")\n"
                     "    echo \"+$2\" >>\"$pseudo_cluster_failures\"\n"
-                    "    pseudo_cluster_mark " SCRIPT_MARK_HANDLED " \"$1\" \"$2\"\n"
+                    "    case $- in *e*) pseudo_cluster_mark " SCRIPT_MARK_HANDLED " \"$1\" \"$2\" ;; esac\n"
                     "    return \"$1\"\n"
                     "}\n");
 

@@ -16,7 +16,7 @@ enum { SCRIPT_SHELL_WORDS_MOST = 8 };
 
 /* The lines that the functions append to the report (scenario.h) after a failed assertion. */
 #define SCRIPT_MARK_FAILED  "-assert" /* a function has run it */
-#define SCRIPT_MARK_HANDLED "+assert" /* the script has continued */
+#define SCRIPT_MARK_HANDLED "+assert" /* the script has continued in spite of -e */
 #define SCRIPT_MARK_IN_LIST "!assert" /* it has made a list with && fail (and_lists.h) */
 
 struct script {

@@ -9,15 +9,17 @@
 #include "os/files/text.h"
 
 /* The place is that of the innermost caller outside of our functions. The first argument is the depth of subshells
- * at which the caller is the script itself. The second one is the command, whose first word counts if it is a name. */
+ * at which the caller is the script itself. The second one is the command, whose first word counts if it is a name.
+ * The variables have our prefix, because a local one cannot hide a read-only one of the script. */
 static const char bash_function[] =
     "pseudo_cluster_note_end() {\n"
-    "    local i=1 name=${2%% *}\n"
-    "    while [[ ${BASH_SOURCE[i]-} = \"${BASH_SOURCE[0]}\" ]]; do i=$((i + 1)); done\n"
-    "    [[ $BASH_SUBSHELL = $1 && ${BASH_SOURCE[i]-} ]] || return 0\n"
-    "    [[ $i = 1 ]] || name=${pseudo_cluster_last:-${FUNCNAME[i - 1]}}\n"
-    "    case $name in return | *[![:alnum:]_./-]*) name= ;; esac\n"
-    "    printf '@%s\\n' \"${BASH_LINENO[i - 1]} $name ${BASH_SOURCE[i]}\" >>\"$pseudo_cluster_failures\" || :\n"
+    "    local pseudo_cluster_i=1 pseudo_cluster_name=${2%% *}\n"
+    "    while [[ ${BASH_SOURCE[pseudo_cluster_i]-} = \"${BASH_SOURCE[0]}\" ]]; do ((pseudo_cluster_i++)); done\n"
+    "    [[ $BASH_SUBSHELL = $1 && ${BASH_SOURCE[pseudo_cluster_i]-} ]] || return 0\n"
+    "    [[ $pseudo_cluster_i = 1 ]] || pseudo_cluster_name=${pseudo_cluster_last:-${FUNCNAME[pseudo_cluster_i - 1]}}\n"
+    "    case $pseudo_cluster_name in return | *[![:alnum:]_./-]*) pseudo_cluster_name= ;; esac\n"
+    "    printf '@%s %s %s\\n' \"${BASH_LINENO[pseudo_cluster_i - 1]}\" \"$pseudo_cluster_name\" \\\n"
+    "        \"${BASH_SOURCE[pseudo_cluster_i]}\" >>\"$pseudo_cluster_failures\" || :\n"
     "}\n";
 
 /* A pipeline gets no name, because BASH_COMMAND need not be the part that has failed. */
@@ -27,18 +29,21 @@ static const char bash_error_trap[] = "trap '{ case $- in *e*) pseudo_cluster_no
 /* The substitution is empty, and keeps the status. A trap for EXIT would run after bash has lost the place, and one for
  * DEBUG would change the status of `exit` in a trap of the script. */
 static const char bash_exit_alias[] =
-    "alias exit='exit $(set -- $?; pseudo_cluster_note_end 1 exit 2>/dev/null || :; \\exit \"$1\")'\n";
+    "alias exit='exit $(set -- \"$?\"; pseudo_cluster_note_end 1 exit 2>/dev/null || :; \\exit \"$1\")'\n";
 
 /* zsh tells a trap only the names of functions. The first two calls are those of the trap. */
 static const char zsh_traps[] =
     "pseudo_cluster_note_end() {\n"
     "    [[ $ZSH_SUBSHELL = 0 ]] || return 0\n"
     "    setopt local_options no_ksh_arrays\n"
-    "    local place name= i=0\n"
-    "    for place in \"${funcfiletrace[@]}\"; do\n"
-    "        [[ $((++i)) -le 2 ]] || name=${pseudo_cluster_last:-${funcstack[i]}}\n"
-    "        [[ ${place%:*} = */run/verbs.sh ]] && continue\n"
-    "        printf '@%s\\n' \"${place##*:} $name ${place%:*}\" >>\"$pseudo_cluster_failures\"\n"
+    "    local pseudo_cluster_at= pseudo_cluster_name= pseudo_cluster_i=0\n"
+    "    for pseudo_cluster_at in \"${funcfiletrace[@]}\"; do\n"
+    "        [[ $((++pseudo_cluster_i)) -le 2 ]] ||\n"
+    "            pseudo_cluster_name=${pseudo_cluster_last:-${funcstack[pseudo_cluster_i]}}\n"
+    "        [[ ${pseudo_cluster_at%:*} = */run/verbs.sh ]] && continue\n"
+    "        printf '@%s %s %s\\n' \"${pseudo_cluster_at##*:}\" \"$pseudo_cluster_name\" \"${pseudo_cluster_at%:*}\" "
+    "\\\n"
+    "            >>\"$pseudo_cluster_failures\"\n"
     "        break\n"
     "    done\n"
     "    return 0\n"
@@ -72,6 +77,15 @@ void script_end_put_traps(struct bytes *b, const struct script *s)
     if (!has_other_exit) bytes_printf(b, "%s", bash_exit_alias);
 }
 
+/* Returns true if the text can start the program with `assert`, also in a wrapper or in a continued line. */
+static bool may_start_assertion(const char *text)
+{
+    static const char *const signs[] = {"assert", "pseudo-cluster", "PSEUDO_CLUSTER", "$@", "$*", "[@]"};
+    for (size_t i = 0; i < sizeof signs / sizeof *signs; i++)
+        if (strstr(text, signs[i])) return true;
+    return *text && text[strlen(text) - 1] == '\\';
+}
+
 static void judge_line(struct script_end *end, const struct script *s, long number)
 {
     struct slice rest = bytes_slice(&s->text), line = SLICE_OF("");
@@ -79,6 +93,7 @@ static void judge_line(struct script_end *end, const struct script *s, long numb
 
     char *text = xasprintf("%.*s", SLICE_ARG(line));
     end->has_assertion |= strstr(text, "assert") != NULL;
+    end->is_other_command = !may_start_assertion(text);
     end->tests_assertion = strncmp(text + strspn(text, " \t"), "assert ", strlen("assert ")) == 0 && strstr(text, "||");
     free(text);
 }
@@ -100,6 +115,13 @@ static struct script_end end_at_place(const struct script *s, char *record)
     return end;
 }
 
+/* Takes over the name. */
+static struct script_end end_in_function(char *name)
+{
+    bool is_assertion = strcmp(name, "assert") == 0;
+    return (struct script_end){.text = name, .has_assertion = is_assertion, .is_other_command = !is_assertion};
+}
+
 struct script_end script_end_read(const struct script *s, const char *folder)
 {
     char *path = xasprintf("%s/run/" SCRIPT_FAILURES, folder), *function = NULL;
@@ -118,5 +140,5 @@ struct script_end script_end_read(const struct script *s, const char *folder)
 
     text_free(&records);
     free(path);
-    return function ? (struct script_end){.text = function, .has_assertion = strcmp(function, "assert") == 0} : end;
+    return function ? end_in_function(function) : end;
 }

@@ -72,9 +72,29 @@ class End(Case):
         self.assert_ends(by_its_program + "false\n", "1 (line 3: false)")
 
     def test_a_command_that_has_not_failed_is_not_named(self) -> None:
-        self.assert_ends(self.HANDLED + "true; false\n", "1 (line 3: false)")
-        self.assert_ends(self.HANDLED + "set -o pipefail; false | true\n", "1 (line 3)")
-        self.assert_ends(self.HANDLED + "f() { return 3; }; f\n", "3 (line 3)")
+        ends = {"true; false": "1 (line 3: false)", "set -o pipefail; false | true": "1 (line 3)", "f() { return 3; }; f": "3 (line 3)"}
+        for line, end in ends.items():
+            self.assert_ends(f"{self.HANDLED}{line}\n", end)
+
+    @harness.slow
+    def test_the_variables_of_the_script_have_no_effect(self) -> None:
+        for first in BASH, ZSH:
+            for variables in "readonly name=hunter2 place=hunter2 i=7\n", "IFS=0\n":
+                self.assert_no_secret(variables + "false\n", first)
+                status, _, err = self.run_script(variables + "true\nexit\n", first)
+                self.assertEqual(status, 0, err)
+
+    @harness.slow
+    def test_an_indirect_assertion_that_ends_the_script_fails(self) -> None:
+        library = pathlib.Path(self.folder, "library.sh")
+        library.write_text("check() { pseudo-cluster assert serving 8; }\n")
+        texts = ('pc() { pseudo-cluster "$@"; }\npc assert serving 8', "out=$(assert serving 8)", f". '{library}'\ncheck",
+                 "set +e\nassert serving 8\nexit $?", "set +e\npseudo-cluster assert serving 8\nexit $?",
+                 "pseudo-cluster \\\nassert serving 8")
+        for first in BASH, "#!/bin/bash\n", DASH, ZSH:
+            for text in texts:
+                status, tap, _ = self.run_script(text + "\n", first)
+                self.assertEqual((status, tap[0]), (1, "not ok 1 - serving = 8"), first + text)
 
     def assert_no_secret(self, text: str, first: str) -> None:
         page, junit = pathlib.Path(self.folder, "report.html"), pathlib.Path(self.folder, "report.xml")
