@@ -17,10 +17,15 @@ AM_CONDITIONAL([DEFAULT_CFLAGS], [test "x${CFLAGS+given}" = x])
 dnl pip, npm and the Debian package do not run ./bootstrap, so configure uses its search for a compiler.
 AC_MSG_CHECKING([for a compiler with C23])
 c23_compiler=`CC=$CC CPPFLAGS=$CPPFLAGS $SHELL "$srcdir/bootstrap" --compiler "$ac_tool_prefix" 2>&AS_MESSAGE_LOG_FD`
+dnl If --host equals --build, the compiler needs no prefix.
+AS_IF([test "x$c23_compiler" = x && test "x$ac_tool_prefix" != x && test "x$cross_compiling" = xno],
+  [c23_compiler=`CC=$CC CPPFLAGS=$CPPFLAGS $SHELL "$srcdir/bootstrap" --compiler 2>&AS_MESSAGE_LOG_FD`])
 AC_MSG_RESULT([${c23_compiler:-none}])
 AS_IF([test "x$c23_compiler" != x], [CC=$c23_compiler],
   [test "x$CC" != x], [AC_MSG_ERROR([CC=$CC cannot compile C23; config.log has the cause.
 Unset CC, or set it to gcc 14, clang 19 or a later release.])],
+  [test "x$cross_compiling" != xno], [AC_MSG_ERROR([no compiler in PATH has the prefix $ac_tool_prefix and can compile C23.
+Set CC to a compiler for $host_alias: gcc 14, clang 19 or a later release.])],
   [AC_MSG_ERROR([no compiler in PATH can compile C23.
 Install gcc 14, clang 19 or a later release (Debian 12: clang-22), or run ./bootstrap in a checkout.])])
 AC_SUBST([STD_CFLAGS], [-std=gnu23])

@@ -140,6 +140,21 @@ class Bootstrap(harness.Case):
             self.assertEqual(selected(), name + "\n")
         self.assertEqual((selected(CC="clang-19 -O1"), selected(CC="cc")), ("clang-19 -O1\n", ""))
 
+    def configure_for(self, host):
+        """Returns the output of the real configure, which stops after its choice of a compiler, because that one compiles nothing."""
+        self.imitate(gcc='case $* in *"-x c -") ;; *) exit 1 ;; esac')
+        (self.top / "lib/wire").mkdir(exist_ok=True)
+        (self.top / "lib/wire/proto.h").touch()
+        shutil.copy(TOP / "configure", self.top / "configure")
+        shutil.copytree(TOP / "build-aux", self.top / "build-aux", dirs_exist_ok=True, copy_function=shutil.copyfile)
+        return subprocess.run(["sh", "configure", "--build=x86_64-test-linux-gnu", "--host=" + host], cwd=self.top, text=True,
+                              env={"PATH": str(self.bin) + os.pathsep + os.environ["PATH"]}, stdout=subprocess.PIPE,
+                              stderr=subprocess.STDOUT, timeout=120).stdout
+
+    def test_only_a_cross_compiler_needs_a_prefix(self):
+        self.assertRegex(self.configure_for("x86_64-test-linux-gnu"), r"C23\.\.\. gcc\n")
+        self.assertRegex(self.configure_for("s390x-test-linux-gnu"), r"(?s)C23\.\.\. none.*s390x-test-linux-gnu-")
+
     def test_apt_get_installs_a_newer_compiler_if_gcc_is_too_old(self):
         self.imitate(cc="! grep -q constexpr", dpkg_query="exit 1", apt_get='case $* in *clang-22*) cp ../bin/autoconf ../bin/clang-22 ;; esac',
                      apt_cache='case $* in *" gcc") echo "Version: 4:12.2.0-3" ;; *clang-22) echo "Version: 1:22.1.8-1" ;; esac')
