@@ -134,7 +134,7 @@ class Killed(Case):
         isolation = self.start(folder, "isolate", old["name"])
         wait_for("the isolation", lambda: self.cut(folder, old["name"])[0])
         conn.send(wire.CREATE, wire.create("/lost"))
-        wait_for("the proposal", lambda: self.servers(folder)[old["name"]]["writes"])
+        wait_for("the write in the log", lambda: "/lost" in self.ok(folder, "log", "--server", old["name"]))
         self.ok(folder, "kill", old["name"])
         isolation.wait()
         number, write = self.one(folder, "/lost", "discarded")
