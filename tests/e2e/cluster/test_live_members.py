@@ -399,7 +399,7 @@ class SomebodyElseLeads(Case):
 
         folder = self.start(3, "--set", "skipACL=yes")
         process = self.outsider(folder)
-        self.assertEqual(counts(), (4, 4, 3, [{"id": 9, "connected": True}]))
+        wait_for("its connection", lambda: counts() == (4, 4, 3, [{"id": 9, "connected": True}]))
         process.kill()
         wait_for("its absence", lambda: counts() == (3, 3, 3, [{"id": 9, "connected": False}]))
         self.assertIn("zoo9", self.ok(folder, "status"))
