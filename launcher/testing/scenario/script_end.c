@@ -18,7 +18,7 @@ static const char bash_function[] =
     "    [[ $BASH_SUBSHELL = $1 && ${BASH_SOURCE[pseudo_cluster_i]-} ]] || return 0\n"
     "    [[ $pseudo_cluster_i = 1 ]] || pseudo_cluster_name=${pseudo_cluster_last:-${FUNCNAME[pseudo_cluster_i - 1]}}\n"
     "    case $pseudo_cluster_name in return | *[![:alnum:]_./-]*) pseudo_cluster_name= ;; esac\n"
-    "    printf '@%s %s %s\\n' \"${BASH_LINENO[pseudo_cluster_i - 1]}\" \"$pseudo_cluster_name\" \\\n"
+    "    builtin printf '@%s %s %s\\n' \"${BASH_LINENO[pseudo_cluster_i - 1]}\" \"$pseudo_cluster_name\" \\\n"
     "        \"${BASH_SOURCE[pseudo_cluster_i]}\" >>\"$pseudo_cluster_failures\" || :\n"
     "}\n";
 
@@ -41,9 +41,8 @@ static const char zsh_traps[] =
     "        [[ $((++pseudo_cluster_i)) -le 2 ]] ||\n"
     "            pseudo_cluster_name=${pseudo_cluster_last:-${funcstack[pseudo_cluster_i]}}\n"
     "        [[ ${pseudo_cluster_at%:*} = */run/verbs.sh ]] && continue\n"
-    "        printf '@%s %s %s\\n' \"${pseudo_cluster_at##*:}\" \"$pseudo_cluster_name\" \"${pseudo_cluster_at%:*}\" "
-    "\\\n"
-    "            >>\"$pseudo_cluster_failures\"\n"
+    "        builtin printf '@%s %s %s\\n' \"${pseudo_cluster_at##*:}\" \"$pseudo_cluster_name\" \\\n"
+    "            \"${pseudo_cluster_at%:*}\" >>\"$pseudo_cluster_failures\"\n"
     "        break\n"
     "    done\n"
     "    return 0\n"
@@ -77,13 +76,10 @@ void script_end_put_traps(struct bytes *b, const struct script *s)
     if (!has_other_exit) bytes_printf(b, "%s", bash_exit_alias);
 }
 
-/* Returns true if the text can start the program with `assert`, also in a wrapper or in a continued line. */
-static bool may_start_assertion(const char *text)
+/* Returns true if the line is certainly no assertion. A variable or a further line can contain any command. */
+static bool is_other_command(const char *line)
 {
-    static const char *const signs[] = {"assert", "pseudo-cluster", "PSEUDO_CLUSTER", "$@", "$*", "[@]"};
-    for (size_t i = 0; i < sizeof signs / sizeof *signs; i++)
-        if (strstr(text, signs[i])) return true;
-    return *text && text[strlen(text) - 1] == '\\';
+    return !strpbrk(line, "$`\\") && !strstr(line, "assert") && !strstr(line, "pseudo-cluster");
 }
 
 static void judge_line(struct script_end *end, const struct script *s, long number)
@@ -93,7 +89,7 @@ static void judge_line(struct script_end *end, const struct script *s, long numb
 
     char *text = xasprintf("%.*s", SLICE_ARG(line));
     end->has_assertion |= strstr(text, "assert") != NULL;
-    end->is_other_command = !may_start_assertion(text);
+    end->is_other_command = is_other_command(text);
     end->tests_assertion = strncmp(text + strspn(text, " \t"), "assert ", strlen("assert ")) == 0 && strstr(text, "||");
     free(text);
 }

@@ -79,7 +79,7 @@ class End(Case):
     @harness.slow
     def test_the_variables_of_the_script_have_no_effect(self) -> None:
         for first in BASH, ZSH:
-            for variables in "readonly name=hunter2 place=hunter2 i=7\n", "IFS=0\n":
+            for variables in "readonly name=hunter2 place=hunter2 i=7\n", "IFS=0\n", "printf() { echo hunter2; }\n":
                 self.assert_no_secret(variables + "false\n", first)
                 status, _, err = self.run_script(variables + "true\nexit\n", first)
                 self.assertEqual(status, 0, err)
@@ -90,7 +90,8 @@ class End(Case):
         library.write_text("check() { pseudo-cluster assert serving 8; }\n")
         texts = ('pc() { pseudo-cluster "$@"; }\npc assert serving 8', "out=$(assert serving 8)", f". '{library}'\ncheck",
                  "set +e\nassert serving 8\nexit $?", "set +e\npseudo-cluster assert serving 8\nexit $?",
-                 "pseudo-cluster \\\nassert serving 8")
+                 "pseudo-cluster \\\nassert serving 8", "P=pseudo-cluster V=assert\n$P $V serving 8",
+                 "set +o errexit\npseudo-cluster assert serving 8\nstatus=$?\nexit $status")
         for first in BASH, "#!/bin/bash\n", DASH, ZSH:
             for text in texts:
                 status, tap, _ = self.run_script(text + "\n", first)
