@@ -107,16 +107,20 @@ static int count_collecting_lines(const struct script *script)
     return n;
 }
 
-/* A script can collect its failures with || or without -e, and fail later. Any false assertion can then be the cause.
- */
+/* Returns true if the script can remember a failure and exit later: after ||, or after `set +e`. */
+static bool collects_failures(const struct script *script, const struct script_end *end)
+{
+    if (strstr((const char *)script->text.data, "set +e")) return true;
+    return count_collecting_lines(script) > (int)end->tests_assertion;
+}
+
+/* If a script collects its failures, any false assertion can be the cause of its end. */
 static void judge_collected(json_t *all, const struct script *script, const struct script_end *end)
 {
-    bool ends_there = end->tests_assertion;
-    bool collects =
-        count_collecting_lines(script) > (int)ends_there || strstr((const char *)script->text.data, "set +e");
+    bool collects = collects_failures(script, end);
     for (size_t i = 0; i < json_array_size(all); i++) {
         json_t *one = json_array_get(all, i);
-        bool can_be_cause = collects || (ends_there && i + 1 == json_array_size(all));
+        bool can_be_cause = collects || (end->tests_assertion && i + 1 == json_array_size(all));
         if (can_be_cause && !FIELD(one, scenario_check_object, passed))
             FIELD_SET(one, scenario_check_object, handled, false);
     }

@@ -222,8 +222,8 @@ static void put_conditions(struct bytes *b)
 }
 
 /* A failed command appends "-NAME" to the file. The next command exits the shell because of -e, unless the script tests
- * the result, so only then "+NAME" follows. Without -e, as in a substitution of bash, that proves no test of an
- * assertion. A signal is no failure, because `head` and `kill $!` cause one. */
+ * the result, so only then "+NAME" follows. Without -e, the script continues anyway, so an assertion is not marked as
+ * handled. A signal is no failure, because `head` and `kill $!` cause one. */
 static void put_failure_function(struct bytes *b)
 {
     bytes_printf(b, "pseudo_cluster_mark() {\n"

@@ -10,7 +10,7 @@
 
 /* The place is that of the innermost caller outside of our functions. The first argument is the depth of subshells
  * at which the caller is the script itself. The second one is the command, whose first word counts if it is a name.
- * The variables have our prefix, because a local one cannot hide a read-only one of the script. */
+ * The variables have our prefix, because `local` fails for a name that the script has made read-only. */
 static const char bash_function[] =
     "pseudo_cluster_note_end() {\n"
     "    local pseudo_cluster_i=1 pseudo_cluster_name=${2%% *}\n"
@@ -111,7 +111,7 @@ static struct script_end end_at_place(const struct script *s, char *record)
     return end;
 }
 
-/* Takes over the name. */
+/* The result owns the name. */
 static struct script_end end_in_function(char *name)
 {
     bool is_assertion = strcmp(name, "assert") == 0;

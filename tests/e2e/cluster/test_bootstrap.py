@@ -141,7 +141,7 @@ class Bootstrap(harness.Case):
         self.assertEqual((selected(CC="clang-19 -O1"), selected(CC="cc")), ("clang-19 -O1\n", ""))
 
     def configure_for(self, host):
-        """Returns the output of the real configure, which stops after its choice of a compiler, because that one compiles nothing."""
+        """Returns the output of the real configure. It stops early, because the imitated gcc passes only the test for C23."""
         self.imitate(gcc='case $* in *"-x c -") ;; *) exit 1 ;; esac')
         (self.top / "lib/wire").mkdir(exist_ok=True)
         (self.top / "lib/wire/proto.h").touch()
