@@ -9,6 +9,16 @@ const STRIP = ['#strip [aria-current="true"]', "#strip a"];
 const STEADY_READINGS = 5; // of the logs under traffic, in which no transaction may be missing
 const STEPS = ["#election .reason", "#election li"];
 
+/** Runs in the page. Pauses the next replay as soon as it starts. An automatic replay ends after a few seconds, and a busy machine needs
+ * more time to inspect it. */
+function pauseNextReplay() {
+  new MutationObserver((_, observer) => {
+    if (!document.body.matches(".replaying")) return;
+    observer.disconnect();
+    document.getElementById("replay-play").click();
+  }).observe(document.body, { attributeFilter: ["class"] });
+}
+
 module.exports = {
   /** Returns for each step its explanation, the rows, and the parts of both that are hidden. Fails if a zxid differs from `status`, or
    * if the top card does not name the step. folder: for a screenshot of each step, or "". */
@@ -48,6 +58,7 @@ module.exports = {
     for (let i = 0; i < STEADY_READINGS; i++) await page.waitForResponse(/of=log&/);
     await page.evaluate(() => (globalThis.isSteady = false));
 
+    await page.evaluate(pauseNextReplay);
     await press("Kill the leader");
     await look("kill", /^zoo3 \(leader\) killed/, [".replaying", '[data-log="3"] .bad'], ["#latest .headline", ...STEPS]);
     await page.keyboard.press("Escape");
