@@ -1,4 +1,4 @@
-"""Follows the README for Rust."""
+"""Follows the README for Rust. The client's crates take minutes to compile; tests/fixtures/check_rust.py tests the fixture without them."""
 
 import harness
 import user_project
@@ -40,7 +40,7 @@ fn provide(is_faulty: bool) {
 """
 
 
-@harness.peers
+@harness.nightly
 class Cargo(user_project.Case):
     @classmethod
     def setUpClass(cls):

@@ -132,6 +132,7 @@ class Jvm(user_project.Case):
         with zipfile.ZipFile(path) as jar:
             self.assertIn("pseudocluster/KillOptions.java", jar.namelist())
 
+    @harness.nightly
     def test_maven_with_the_replacement_of_curator_test(self):
         self.follow_readme("junit5", "Replacing curator-test")
         self.write_pom(replaced(example("junit5", "xml"), "<artifactId>pseudo-cluster", "<artifactId>pseudo-cluster-curator-test"))

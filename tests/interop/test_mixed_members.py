@@ -105,6 +105,7 @@ class Growing(LoadCase):
     def test_secure_ports_led_by_apache(self):
         self.secure_ports("ooa", 3)
 
+    @harness.nightly
     def test_all_releases_led_by_ours(self):
         self.grow_and_shrink("pao", 3, "po")
 

@@ -143,7 +143,7 @@ class Requests(mixed.MixedCase):
     def test_members_apply_what_the_leader_accepts(self):
         self.check("aao", 3, 1)
 
-    @harness.slow
+    @harness.nightly
     def test_members_apply_what_the_leader_accepts_by_other_seeds(self):
         for seed in (2, 3, 4):
             with self.subTest(seed=seed):

@@ -43,7 +43,7 @@ class Returns:
         self.returns("DIFF", 150, ens=ens)
         self.returns("DIFF", 150, load=2, ens=ens)
 
-    @harness.slow
+    @harness.nightly
     def test_very_many_missed(self):
         self.returns("SNAP", 21000, b"", options=NO_LOG_SYNC)
 
@@ -147,7 +147,7 @@ class Kills(LoadCase):
     def test_two_apache(self):
         self.kills("aao", 3)
 
-    @harness.slow
+    @harness.nightly
     def test_two_apache_under_apache(self):
         self.kills("aoa", 3)
 

@@ -173,6 +173,6 @@ class Property(compose_case.Case):
     def test_random_scripts(self):
         self.check(0, 59)
 
-    @harness.slow
+    @harness.nightly
     def test_more_of_them(self):
         self.check(60, 399)

@@ -92,6 +92,7 @@ class WithApache(Case):
         self.assertEqual(self.members(folder), kept)
         self.assert_all_lists_agree(folder)
 
+    @harness.nightly
     def test_apache_joins_apaches(self):
         self.change("apache", "apache")
 

@@ -23,7 +23,7 @@ class Sequences(launcher_case.Case):
     def test_with_own_configurations(self):
         self.run_seeds(range(1, 10, 2))
 
-    @harness.slow
+    @harness.nightly
     def test_more(self):
         self.run_seeds(range(10, 50))
 

@@ -104,6 +104,7 @@ class Page(Browser):
         self.assertEqual({k: seen["reloaded"][k] for k in ("outages", "failed", "bands", "causes", "waits")},
                          {k: seen[k] for k in ("outages", "failed", "bands", "causes", "waits")})
 
+    @harness.nightly
     def test_the_page_and_the_commands_name_the_same_cause(self):
         """In each picture of docs/pictures/make."""
         folder = self.cluster()

@@ -61,6 +61,7 @@ class Following(browser.Browser):
         self.addCleanup(learn.terminate)
         self.address = json.loads(learn.stdout.readline())["address"]
 
+    @harness.nightly
     def test_the_lessons_outlast_a_slow_reload_and_explain_their_recoveries(self) -> None:
         self.open_lessons()
         seen = self.see("lateLessons", 8000)

@@ -10,6 +10,7 @@ from ensemble import DEADLINE, program
 
 @harness.peers
 class Sharing(browser.Browser):
+    @harness.nightly
     def test_a_speaker_repeats_an_election_twice_without_the_mouse(self):
         folder = self.page(5)
         seen = self.see("speaker", program("pseudo-cluster"), "-C", folder)

@@ -125,6 +125,7 @@ class Verdict(browser.Browser):
                              ["isolate leader", "isolated", "^a kept .*/a is missing", "^b ", "^c reconnected", "What to change"], picture="six-servers")
         self.assertEqual(card["hidden"], [])
 
+    @harness.nightly
     def test_ten_failed_services_and_the_remedy_are_readable_beside_an_election(self) -> None:
         folder = self.cluster()
         self.ok(folder, "up", "5", "--observers", "1")

@@ -74,6 +74,7 @@ class Visit(browser.Browser):
         seen = self.see("topCards", json.dumps(steps), program("pseudo-cluster"), "-C", folder)
         self.check_strip(folder, seen["strip"], [("boot of 3 servers", ""), *steps])
 
+    @harness.nightly
     def test_a_chip_has_the_numbers_of_timeline_when_the_page_drops_old_incidents(self):
         folder = self.page(3)
         steps = [("add", "^zoo4 joined.* restarted one by one"), ("restart --rolling all", "^4 servers restarted"),

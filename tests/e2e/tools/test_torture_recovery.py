@@ -142,6 +142,12 @@ class Quick(Case):
 
 @harness.slow
 class Whole(Case):
+    def test_zkserver_survives_faults_at_one_step(self):
+        del self.env["TMPDIR"]
+        cells, summary = self.torture("--jobs", "4", "--only", "sync-received power-loss isolate", *PATIENT)
+        self.assertEqual((summary["failed"], {cell["result"] for cell in cells} - {"not-reached"}), (0, {"passed"}))
+
+    @harness.nightly
     def test_zkserver_survives_each_fault(self):
         del self.env["TMPDIR"]  # the data are then in memory, as for most users
         _, summary = self.torture("--jobs", "4", "--only", "power-loss isolate")
