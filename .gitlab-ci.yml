@@ -25,7 +25,7 @@ check:
     when: on_failure
     paths: [ci-logs]
 
-# GitLab has no schedules in this file. Create one under Build > Pipeline schedules; its pipelines run only the next three jobs.
+# GitLab has no schedules in this file. Create one under Build > Pipeline schedules; its pipelines run only the next four jobs.
 nightly:
   stage: check
   timeout: 150 minutes
@@ -46,6 +46,13 @@ nightly-ring:
     - if: $CI_PIPELINE_SOURCE == "schedule"
   script:
     - LOGS=$PWD/ci-logs .ci/run --nightly
+
+nightly-deep:
+  extends: check
+  rules:
+    - if: $CI_PIPELINE_SOURCE == "schedule"
+  script:
+    - LOGS=$PWD/ci-logs .ci/run --deep
 
 # The exit code 77 means that the runner does not allow namespaces.
 laptop:

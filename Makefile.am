@@ -82,5 +82,5 @@ dist-hook:
 	@tar -C $(srcdir) -cf - -T - <$(distdir)/MANIFEST | tar -C $(distdir) -xf -
 
 # Each of these goals starts another make. Beside a second goal, both makes would write the same files, so the goals then run in succession.
-RECURSIVE_GOALS = all check check-all check-nightly check-peers check-slow check-unit install recheck
+RECURSIVE_GOALS = all check check-all check-nightly check-peers check-slow check-unit check-unit-quick install recheck
 $(if $(and $(word 2,$(MAKECMDGOALS)),$(filter $(RECURSIVE_GOALS),$(MAKECMDGOALS))),.NOTPARALLEL,.goals-in-parallel):

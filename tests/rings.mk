@@ -6,7 +6,7 @@
 #   make check-all      all four
 # Tests for tests/support/harness.py choose their ring by a mark. Check programs and fuzz corpora are the C_TESTS. They are quick,
 # except for the SLOW_C_TESTS. This is the list of all other test programs. Programs that take long come first.
-SLOW_C_TESTS = $(filter check_powerloss check_store check_store_damage,$(C_TESTS))
+SLOW_C_TESTS = $(filter check_launcher_start_rule check_powerloss check_store check_store_damage,$(C_TESTS))
 QUICK_TESTS = \
 	tests/check_quick.py \
 	tests/bugs/check_patches.sh \
@@ -43,7 +43,6 @@ PEERS_TESTS = \
 	tests/fixtures/check_types.py
 SLOW_TESTS = \
 	tests/check_slow.py \
-	tests/sim/check_seeds_store_more.sh \
 	tests/sim/check_seeds_store.sh \
 	tests/sim/check_seeds_1.sh \
 	tests/sim/check_seeds_2.sh \
@@ -51,7 +50,6 @@ SLOW_TESTS = \
 	tests/sim/check_search.sh \
 	tests/sim/check_restarts_more.sh \
 	$(SLOW_C_TESTS) \
-	tests/sim/check_sweep_pairs.sh \
 	tests/packages/check_musl_headers.py \
 	tests/packages/check_portable.py \
 	tests/packages/check_image.py \
@@ -66,7 +64,9 @@ NIGHTLY_TESTS = \
 	tests/packages/check_packages.py \
 	tests/packages/check_reproducible.py \
 	tests/packages/check_musl_runs.py \
+	tests/sim/check_seeds_store_more.sh \
 	tests/sim/check_search_late.sh \
+	tests/sim/check_sweep_pairs.sh \
 	tests/interop/check_diff_previous.py
 
 # Automake writes the rule of a program only if it finds the program in TESTS. So make removes the slow ones when it reads the next rule.
@@ -86,11 +86,12 @@ later-programs: test-helpers $(LATER_HELPERS) $(SLOW_C_TESTS) $(bug_finders)
 # Only the C tests, which are worth running again under a sanitizer.
 check-unit:
 	@$(MAKE) $(AM_MAKEFLAGS) check TESTS='$(C_TESTS)'
+check-unit-quick:
+	@$(MAKE) $(AM_MAKEFLAGS) check TESTS='$(filter-out $(SLOW_C_TESTS),$(C_TESTS))'
 check-peers:
 	@$(MAKE) $(AM_MAKEFLAGS) check TESTS='$(PEERS_TESTS)'
-# .ci/run sets SLOW_C_TESTS_HAVE_RUN after check-unit.
 check-slow:
-	@$(MAKE) $(AM_MAKEFLAGS) check TESTS='$(filter-out $(if $(SLOW_C_TESTS_HAVE_RUN),$(SLOW_C_TESTS)),$(SLOW_TESTS))'
+	@$(MAKE) $(AM_MAKEFLAGS) check TESTS='$(SLOW_TESTS)'
 check-nightly:
 	@$(MAKE) $(AM_MAKEFLAGS) check TESTS='$(NIGHTLY_TESTS)'
 # The rings run in succession. A failure in one does not prevent the next one.
@@ -99,7 +100,7 @@ check-all:
 	    $(MAKE) $(AM_MAKEFLAGS) RINGS=all $$ring || failed="$$failed $$ring"; \
 	done; \
 	test -z "$$failed" || { echo "failed:$$failed"; exit 1; }
-.PHONY: test-helpers quick-programs later-programs check-unit check-peers check-slow check-nightly check-all
+.PHONY: test-helpers quick-programs later-programs check-unit check-unit-quick check-peers check-slow check-nightly check-all
 
 # The ring of each test program, for tests/repo/check_rings.py.
 rings:

@@ -1,7 +1,10 @@
 # Two goals for each change:
 #   make lint      checks all new files, or only those below the paths in FILES
+#                  ANALYZER_STATES limits the search of clang's analyzer in each function. The default is clang's own.
 #   make update    rewrites all that is generated and committed; review the diff
-LINT_CFLAGS = $(DEFS) $(DEFAULT_INCLUDES) $(filter-out -MMD -MP,$(AM_CPPFLAGS)) $(CPPFLAGS) -std=gnu23 -DCONFS_DIR=\"confs\" -DUNIT_DIR=\"unit\"
+ANALYZER_STATES = 225000
+LINT_CFLAGS = $(DEFS) $(DEFAULT_INCLUDES) $(filter-out -MMD -MP,$(AM_CPPFLAGS)) $(CPPFLAGS) -std=gnu23 -DCONFS_DIR=\"confs\" -DUNIT_DIR=\"unit\" \
+	-Xclang -analyzer-config -Xclang max-nodes=$(ANALYZER_STATES)
 lint:
 	@cd $(srcdir) && LINT_CFLAGS='$(LINT_CFLAGS)' top_builddir='$(abs_top_builddir)' $(PYTHON) tests/lint/run $(LINT_FLAGS) $(FILES)
 

@@ -1,4 +1,4 @@
-# Searches for defects with new seeds each night, runs the ring nightly, and follows the README on older and newer systems.
+# Searches for defects with new seeds each night, runs the expensive checks, and follows the README on older and newer systems.
 name: nightly
 on:
   schedule:
@@ -26,7 +26,11 @@ jobs:
           name: nightly-logs
           path: ci-logs
 
-  ring:
+  checks:
+    strategy:
+      fail-fast: false
+      matrix:
+        option: [--nightly, --deep]
     runs-on: ubuntu-latest
     timeout-minutes: 150
     container:
@@ -36,11 +40,11 @@ jobs:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl git sudo
       - uses: actions/checkout@v4
       - uses: jdx/mise-action@v3
-      - run: LOGS=$PWD/ci-logs .ci/run --nightly
+      - run: LOGS=$PWD/ci-logs .ci/run ${{ matrix.option }}
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: ring-logs
+          name: logs${{ matrix.option }}
           path: ci-logs
 
   laptop:
