@@ -46,11 +46,11 @@ static int check_when_known(struct condition *condition, struct globals *g, stru
     }
 }
 
-static void report(const struct globals *g, const struct assertion *a)
+static void report(const struct globals *g, const struct assertion *a, const char *words)
 {
     assertion_warn(a);
     char *value = assertion_value_text(a);
-    scenario_report(a->text, a->holds, value);
+    scenario_report(a->text, a->holds, value, words);
     free(value);
     if (g->json) {
         json_t *line = assertion_json(a);
@@ -98,7 +98,8 @@ static int move_options_first(int argc, char **argv)
     return argc;
 }
 
-static int run_assert(const struct command *self, struct globals *g, int argc, char **argv)
+/* words: the arguments in their original order, for scenario_report(). */
+static int parse_and_check(const struct command *self, struct globals *g, int argc, char **argv, const char *words)
 {
     struct assertion a;
     char *why = NULL;
@@ -117,7 +118,7 @@ static int run_assert(const struct command *self, struct globals *g, int argc, c
     if (exit == EXIT_DONE && !a.holds) condition_suggest_wait(condition, g, &a);
     progress_end();
     condition_free(condition);
-    if (exit == EXIT_DONE || a.unknown) report(g, &a);
+    if (exit == EXIT_DONE || a.unknown) report(g, &a, words);
     if (exit == EXIT_DONE && !a.holds) {
         char *failure = assertion_failure(&a);
         terminal_line(stderr, "pseudo-cluster: does not hold: %s", failure);
@@ -127,6 +128,15 @@ static int run_assert(const struct command *self, struct globals *g, int argc, c
     assertion_free(&a);
     if (why) talk_fail(exit, why);
     services_after_condition(g, exit, NULL);
+    return exit;
+}
+
+static int run_assert(const struct command *self, struct globals *g, int argc, char **argv)
+{
+    struct bytes words = {0};
+    for (int i = 1; i < argc; i++) bytes_printf(&words, "%s ", argv[i]);
+    int exit = parse_and_check(self, g, argc, argv, bytes_text(&words));
+    bytes_free(&words);
     return exit;
 }
 

@@ -16,19 +16,19 @@
 #include "launcher/protocol/fields.h"
 #include "launcher/system/spawn.h"
 #include "launcher/system/text.h"
+#include "launcher/testing/scenario/assertion_places.h"
 #include "os/clock.h"
-#include "os/files/text.h"
 #include "os/screen.h"
 
 #define REPORT_VARIABLE "PSEUDO_CLUSTER_REPORT"
 
-void scenario_report(const char *name, bool passed, const char *is)
+void scenario_report(const char *name, bool passed, const char *is, const char *words)
 {
     const char *path = getenv(REPORT_VARIABLE);
     int fd = path && *path ? open(path, O_WRONLY | O_APPEND | O_CLOEXEC) : -1;
     if (fd < 0) return;
     json_t *line =
-        OBJECT(scenario_check_object, (name, name), (passed, passed), (is, is), (t, clock_us()), (parent, getppid()));
+        OBJECT(scenario_check_object, (name, name), (passed, passed), (is, is), (t, clock_us()), (words, words));
     char *dumped = json_dumps(line, JSON_COMPACT), *text = xasprintf("%s\n", dumped);
     /* A single write(), because several assertions can run at the same time. */
     if (write(fd, text, strlen(text)) < 0)
@@ -81,52 +81,27 @@ static void take_mark(json_t *failed, const char *line, bool *has_result)
         FIELD_SET(failed, scenario_check_object, handled, strcmp(line, SCRIPT_MARK_HANDLED "\n") == 0);
 }
 
-/* Decides about the assertions that no function has run. Only the last one can have ended the script. If the shell
- * itself has started it, then it is on the last line. */
-static void judge_unmarked(json_t *all, pid_t shell, const struct script_end *end)
+/* Returns true if a false assertion was certainly only a condition. In any other case, it can be the cause of the
+ * script's failure. An assertion that stands alone ends the script, so it has no mark that says otherwise. */
+static bool was_condition(const json_t *one, const struct script *script)
+{
+    struct assertion_places places =
+        assertion_places_find((const char *)script->text.data, FIELD(one, scenario_check_object, words));
+    if (!places.in_condition || places.elsewhere) return false;
+    return FIELD_HAS(one, scenario_check_object, handled) ? FIELD(one, scenario_check_object, handled) : !places.alone;
+}
+
+static void judge(json_t *all, const struct script *failed_script)
 {
     for (size_t i = 0; i < json_array_size(all); i++) {
         json_t *one = json_array_get(all, i);
-        if (FIELD(one, scenario_check_object, passed) || FIELD_HAS(one, scenario_check_object, handled)) continue;
-
-        bool is_elsewhere = FIELD(one, scenario_check_object, parent) == shell && end->is_other_command;
-        FIELD_SET(one, scenario_check_object, handled, i + 1 < json_array_size(all) || is_elsewhere);
+        if (!FIELD(one, scenario_check_object, passed))
+            FIELD_SET(one, scenario_check_object, handled, !failed_script || was_condition(one, failed_script));
+        json_object_del(one, "words");
     }
 }
 
-/* Returns the number of lines such as `assert ... || failed=1`. */
-static int count_collecting_lines(const struct script *script)
-{
-    int n = 0;
-    for (struct slice rest = bytes_slice(&script->text), line; text_line(&rest, &line);) {
-        char *text = xasprintf("%.*s", SLICE_ARG(line));
-        const char *assertion = strstr(text, "assert ");
-        n += assertion && strstr(assertion, "||") && text[strspn(text, " \t")] != '#';
-        free(text);
-    }
-    return n;
-}
-
-/* Returns true if the script can remember a failure and exit later: after ||, or after `set +e`. */
-static bool collects_failures(const struct script *script, const struct script_end *end)
-{
-    if (strstr((const char *)script->text.data, "set +e")) return true;
-    return count_collecting_lines(script) > (int)end->tests_assertion;
-}
-
-/* If a script collects its failures, any false assertion can be the cause of its end. */
-static void judge_collected(json_t *all, const struct script *script, const struct script_end *end)
-{
-    bool collects = collects_failures(script, end);
-    for (size_t i = 0; i < json_array_size(all); i++) {
-        json_t *one = json_array_get(all, i);
-        bool can_be_cause = collects || (end->tests_assertion && i + 1 == json_array_size(all));
-        if (can_be_cause && !FIELD(one, scenario_check_object, passed))
-            FIELD_SET(one, scenario_check_object, handled, false);
-    }
-}
-
-json_t *scenario_read(const char *folder, pid_t shell, const struct script *failed_script, const struct script_end *end)
+json_t *scenario_read(const char *folder, const struct script *failed_script)
 {
     char *path = report_path(folder), *line = NULL;
     size_t room = 0;
@@ -143,8 +118,7 @@ json_t *scenario_read(const char *folder, pid_t shell, const struct script *fail
         }
         json_decref(test);
     }
-    judge_unmarked(all, shell, end);
-    if (failed_script) judge_collected(all, failed_script, end);
+    judge(all, failed_script);
 
     if (f) fclose(f);
     free(line);

@@ -26,8 +26,9 @@ struct scenario_test {
     const char *notes;   /* lines that follow the test, as comments in TAP and as its output in JUnit; or NULL */
 };
 
-/* Adds a test to the file in $PSEUDO_CLUSTER_REPORT; does nothing if this variable is not set. Called by `assert`. */
-void scenario_report(const char *name, bool passed, const char *is);
+/* Adds a test to the file in $PSEUDO_CLUSTER_REPORT; does nothing if this variable is not set. Called by `assert`.
+ * words: its arguments, for assertion_places_find(). */
+void scenario_report(const char *name, bool passed, const char *is, const char *words);
 
 /* Writes the files that the script needs to the folder, and starts the script. pid_of_command: for the function
  * `running`; 0 if there is no command. outputs: receive what it prints, or NULL. Returns the pid; -1 with *why on
@@ -41,14 +42,12 @@ struct scenario_check_object {
     bool passed;
     const char *is;
     int64_t t;
-    int64_t parent; /* the pid of the process that has started `assert` */
-    bool handled;   /* it has failed, and the script has tested that result, as in `if assert ...` */
+    const char *words; /* they can be secret, so scenario_read() removes them */
+    bool handled;      /* it has failed, and the script has tested that result, as in `if assert ...` */
 };
 
-/* Returns the results as a new array of struct scenario_check_object. shell: the pid that the script had.
- * failed_script: NULL if it has succeeded. end: the result of script_end_read(), or empty. */
-json_t *scenario_read(const char *folder, pid_t shell, const struct script *failed_script,
-                      const struct script_end *end);
+/* Returns the results as a new array of struct scenario_check_object. failed_script: NULL if it has succeeded. */
+json_t *scenario_read(const char *folder, const struct script *failed_script);
 /* Returns true if an element of that array has failed, and the script has not tested that. It accepts NULL. */
 bool scenario_is_unhandled(const json_t *assertion);
 

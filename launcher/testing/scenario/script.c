@@ -233,7 +233,7 @@ static void put_failure_function(struct bytes *b)
                     "    [ \"$1\" -le 128 ] || return \"$1\"\n"
                     "    pseudo_cluster_last=$2\n"
                     "    echo \"-$2\" >>\"$pseudo_cluster_failures\"\n"
-                    "    pseudo_cluster_mark \"${3-" SCRIPT_MARK_FAILED "}\" \"$1\" \"$2\"\n"
+                    "    pseudo_cluster_mark " SCRIPT_MARK_FAILED " \"$1\" \"$2\"\n"
                     "    (exit \"$1\")\n"
                     "    echo \"+$2\" >>\"$pseudo_cluster_failures\"\n"
                     "    case $- in *e*) pseudo_cluster_mark " SCRIPT_MARK_HANDLED " \"$1\" \"$2\" ;; esac\n"
@@ -246,7 +246,7 @@ static void put_failure_function(struct bytes *b)
                  "() {\n"
                  "    if [ \"${2-}\" = process ]; then case $- in *e*) return 0 ;; *) return \"$1\" ;; esac; fi\n"
                  "    [ \"$1\" = 0 ] || pseudo_cluster_failed \"$1\" \"${pseudo_cluster_last:-" SCRIPT_LIST
-                 "}\" '" SCRIPT_MARK_IN_LIST "'\n"
+                 "}\"\n"
                  "}\n");
 }
 

@@ -17,7 +17,6 @@ enum { SCRIPT_SHELL_WORDS_MOST = 8 };
 /* The lines that the functions append to the report (scenario.h) after a failed assertion. */
 #define SCRIPT_MARK_FAILED  "-assert" /* a function has run it */
 #define SCRIPT_MARK_HANDLED "+assert" /* the script has tested its result */
-#define SCRIPT_MARK_IN_LIST "!assert" /* it has made a list with && fail (and_lists.h) */
 
 struct script {
     char *path;                               /* absolute; for a pipe, unchanged */

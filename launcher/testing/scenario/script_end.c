@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/xalloc.h"
+#include "launcher/cli/command.h"
 #include "os/files/text.h"
 
 /* The place is that of the innermost caller outside of our functions. The first argument is the depth of subshells
@@ -76,22 +77,18 @@ void script_end_put_traps(struct bytes *b, const struct script *s)
     if (!has_other_exit) bytes_printf(b, "%s", bash_exit_alias);
 }
 
-/* Returns true if the line is certainly no assertion. A variable or a further line can contain any command. */
-static bool is_other_command(const char *line)
-{
-    return !strpbrk(line, "$`\\") && !strstr(line, "assert") && !strstr(line, "pseudo-cluster");
-}
-
-static void judge_line(struct script_end *end, const struct script *s, long number)
+/* The caller frees the result. */
+static char *line_of(const struct script *s, long number)
 {
     struct slice rest = bytes_slice(&s->text), line = SLICE_OF("");
     for (long i = 0; i < number && text_line(&rest, &line); i++) continue;
+    return xasprintf("%.*s", SLICE_ARG(line));
+}
 
-    char *text = xasprintf("%.*s", SLICE_ARG(line));
-    end->has_assertion |= strstr(text, "assert") != NULL;
-    end->is_other_command = is_other_command(text);
-    end->tests_assertion = strncmp(text + strspn(text, " \t"), "assert ", strlen("assert ")) == 0 && strstr(text, "||");
-    free(text);
+/* Returns true if the name is no value of a variable, as it can be after `eval`. line: "" if it is unknown. */
+static bool may_show(const char *name, const char *line)
+{
+    return command_find(name) || (strstr(line, name) && !strstr(line, "eval"));
 }
 
 /* Reads the record "LINE NAME FILE", and modifies it. */
@@ -104,18 +101,22 @@ static struct script_end end_at_place(const struct script *s, char *record)
     const char *base = strrchr(file, '/');
     bool is_copy = s->needs_copy && base && strcmp(base, "/" SCRIPT_COPY) == 0;
     bool is_script = is_copy || strcmp(file, s->path) == 0;
+    char *line = is_script ? line_of(s, strtol(number, NULL, 10)) : xstrdup("");
+    if (!may_show(name, line)) name = "";
+
+    /* The folders of another file can come from variables. */
+    if (base) file = base + 1;
     struct script_end end = {.text = xasprintf("line %s%s%s%s%s", number, is_script ? "" : " of ",
                                                is_script ? "" : file, *name ? ": " : "", name),
-                             .has_assertion = strcmp(name, "assert") == 0};
-    if (is_script) judge_line(&end, s, strtol(number, NULL, 10));
+                             .has_assertion = strcmp(name, "assert") == 0 || strstr(line, "assert")};
+    free(line);
     return end;
 }
 
 /* The result owns the name. */
 static struct script_end end_in_function(char *name)
 {
-    bool is_assertion = strcmp(name, "assert") == 0;
-    return (struct script_end){.text = name, .has_assertion = is_assertion, .is_other_command = !is_assertion};
+    return (struct script_end){.text = name, .has_assertion = strcmp(name, "assert") == 0};
 }
 
 struct script_end script_end_read(const struct script *s, const char *folder)

@@ -10,10 +10,8 @@ void script_end_put_traps(struct bytes *b, const struct script *s);
 
 /* The text is for reports. It has no arguments of the command, because they can be secret. */
 struct script_end {
-    char *text;            /* such as "line 4: false", "line 4" or "wait"; NULL if the shell has reported nothing */
-    bool has_assertion;    /* the command is `assert`, or its line contains that word */
-    bool is_other_command; /* the command is known, and cannot have run an assertion */
-    bool tests_assertion;  /* the line is one like `assert ... || exit 1` */
+    char *text;         /* such as "line 4: false", "line 4" or "wait"; NULL if the shell has reported nothing */
+    bool has_assertion; /* the command is `assert`, or its line contains that word */
 };
 
 /* The caller frees the text. */

@@ -91,11 +91,19 @@ class End(Case):
         texts = ('pc() { pseudo-cluster "$@"; }\npc assert serving 8', "out=$(assert serving 8)", f". '{library}'\ncheck",
                  "set +e\nassert serving 8\nexit $?", "set +e\npseudo-cluster assert serving 8\nexit $?",
                  "pseudo-cluster \\\nassert serving 8", "P=pseudo-cluster V=assert\n$P $V serving 8",
-                 "set +o errexit\npseudo-cluster assert serving 8\nstatus=$?\nexit $status")
+                 "set +o errexit\npseudo-cluster assert serving 8\nstatus=$?\nexit $status",
+                 "(\n  pseudo-cluster assert serving 8\n)\ntrue", "f() {\n  assert serving 8 && true\n}\nf\ntrue",
+                 "alias check='pseudo-cluster assert'\ncheck serving 8", "trap 'assert serving 1' EXIT\npseudo-cluster assert serving 8",
+                 "f() {\n  assert serving 8\n}\nf || exit 1", "set +xe\npseudo-cluster assert serving 8\nrc=$?\nassert serving 1\nexit $rc")
         for first in BASH, "#!/bin/bash\n", DASH, ZSH:
             for text in texts:
                 status, tap, _ = self.run_script(text + "\n", first)
                 self.assertEqual((status, tap[0]), (1, "not ok 1 - serving = 8"), first + text)
+
+    def test_a_condition_that_is_repeated_as_a_test(self) -> None:
+        for last, ends in ("assert serving 9", [True, False]), ("f() { assert serving 9; }; f || exit 1", [False, False]):
+            status, tap, _ = self.run_script(f"{self.HANDLED}{last}\n")
+            self.assertEqual((status, [" # SKIP " in line for line in tap if "serving = 9" in line]), (1, ends), last)
 
     def assert_no_secret(self, text: str, first: str) -> None:
         page, junit = pathlib.Path(self.folder, "report.html"), pathlib.Path(self.folder, "report.xml")
@@ -107,8 +115,13 @@ class End(Case):
 
     def test_reports_omit_the_secrets_of_the_line(self) -> None:
         for text in ("P=hunter2; false\n", "P=hunter2 false\n", "false -u me:hunter2\n", "false \\\nhunter2\n",
-                     "false 'a\nhunter2 b'\n", "P=$(echo hunter2; false)\n", "false<<<hunter2\n", "exit 1 # hunter2\n"):
+                     "false 'a\nhunter2 b'\n", "P=$(echo hunter2; false)\n", "false<<<hunter2\n", "exit 1 # hunter2\n",
+                     f"cd '{self.folder}'; mkdir hunter2; echo false >hunter2/a.sh; . ./hunter2/a.sh\n"):
             self.assert_no_secret(text, BASH)
+
+    def test_reports_omit_a_command_of_eval(self) -> None:
+        self.assert_no_secret("hunter2() { return 1; }; T=hunter2; eval $T\n", BASH)
+        self.assert_no_secret(f"cd '{self.folder}'; ln -s {shutil.which('false')} hunter2; T=./hunter2; eval $T\n", BASH)
 
     @harness.slow
     def test_reports_omit_the_secrets_of_a_line_of_zsh(self) -> None:
