@@ -11,15 +11,15 @@ static bool is_literal(char c)
     return isalnum((unsigned char)c) || (c && strchr("/_.:,=+-", c));
 }
 
-/* Returns false if the arguments that begin at `p` are certainly other than the words. */
-static bool can_be(const char *p, const char *words)
+/* Returns the words that remain after the literal arguments at `p`, or NULL if these arguments are other ones. */
+static const char *after_literals(const char *p, const char *words)
 {
     for (;;) {
         p += strspn(p, BLANKS);
         size_t n = 0;
         while (is_literal(p[n])) n++;
-        if (n == 0 || !strchr(BLANKS "\n;&|)", p[n])) return true;
-        if (strncmp(p, words, n) != 0 || words[n] != ' ') return false;
+        if (n == 0 || !strchr(BLANKS "\n;&|)", p[n])) return words;
+        if (strncmp(p, words, n) != 0 || words[n] != ' ') return nullptr;
         p += n;
         words += n + 1;
     }
@@ -50,18 +50,19 @@ struct assertion_places assertion_places_find(const char *script, const char *wo
     for (const char *at = script; (at = strstr(at, ASSERT)); at++) {
         const char *arguments = at + strlen(ASSERT), *line = at;
         bool is_word = (at == script || !is_literal(at[-1])) && !is_literal(*arguments);
-        if (!is_word || !can_be(arguments, words)) continue;
+        const char *rest = is_word ? after_literals(arguments, words) : nullptr;
+        if (!rest) continue;
 
         while (line > script && line[-1] != '\n') line--;
         const char *first = line + strspn(line, BLANKS);
         if (*first == '#') continue;
 
-        if (is_in_condition(first, at))
-            places.in_condition = true;
-        else if (at == line && strcspn(at, "&|\\\n") == strcspn(at, "\n"))
-            places.alone = true;
-        else
+        if (rest == words || !is_in_condition(first, at))
             places.elsewhere = true;
+        else if (*rest)
+            places.similar_condition = true;
+        else
+            places.same_condition = true;
     }
     return places;
 }

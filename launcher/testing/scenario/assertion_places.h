@@ -3,14 +3,15 @@
 #ifndef LAUNCHER_ASSERTION_PLACES_H
 #define LAUNCHER_ASSERTION_PLACES_H
 
+/* A condition stands on the line of `if`, `elif`, `while` or `until`, before `then` or `do`, and its first argument is
+ * literal. */
 struct assertion_places {
-    bool in_condition; /* on the line of `if`, `elif`, `while` or `until`, before `then` or `do` */
-    bool alone;        /* at the start of an unindented line without a list or a pipeline */
-    bool elsewhere;
+    bool same_condition;    /* a condition has exactly these arguments */
+    bool similar_condition; /* a condition has them up to its first argument that is not literal */
+    bool elsewhere;         /* another place can have them */
 };
 
-/* words: the arguments of `assert`, each followed by a space. A place counts if its arguments agree with them up to the
- * first one that is not literal. */
+/* words: the arguments of `assert`, each followed by a space. */
 [[nodiscard]] struct assertion_places assertion_places_find(const char *script, const char *words);
 
 #endif

@@ -81,14 +81,17 @@ static void take_mark(json_t *failed, const char *line, bool *has_result)
         FIELD_SET(failed, scenario_check_object, handled, strcmp(line, SCRIPT_MARK_HANDLED "\n") == 0);
 }
 
-/* Returns true if a false assertion was certainly only a condition. In any other case, it can be the cause of the
- * script's failure. An assertion that stands alone ends the script, so it has no mark that says otherwise. */
+/* Returns true if a false assertion was only a condition. In any other case, it can be the cause of the script's
+ * failure. A similar condition counts only if the assertion cannot come from another file or program. */
 static bool was_condition(const json_t *one, const struct script *script)
 {
+    bool is_of_function = FIELD_HAS(one, scenario_check_object, handled);
+    if (is_of_function && !FIELD(one, scenario_check_object, handled)) return false;
+
     struct assertion_places places =
         assertion_places_find((const char *)script->text.data, FIELD(one, scenario_check_object, words));
-    if (!places.in_condition || places.elsewhere) return false;
-    return FIELD_HAS(one, scenario_check_object, handled) ? FIELD(one, scenario_check_object, handled) : !places.alone;
+    if (places.elsewhere) return false;
+    return places.same_condition || (places.similar_condition && is_of_function && !script_may_read_file(script));
 }
 
 static void judge(json_t *all, const struct script *failed_script)

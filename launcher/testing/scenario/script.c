@@ -305,6 +305,14 @@ static void put_functions(struct bytes *b, const struct script *s)
 
 /* --- running --- */
 
+bool script_may_read_file(const struct script *s)
+{
+    const char *text = (const char *)s->text.data;
+    for (const char *dot = text; (dot = strstr(dot, ". ")); dot++)
+        if (dot == text || strchr(" \t\n;&(", dot[-1])) return true;
+    return strstr(text, "source ") != NULL;
+}
+
 static char *failures_path(const char *folder)
 {
     return xasprintf("%s/run/" SCRIPT_FAILURES, folder);

@@ -31,6 +31,9 @@ struct script {
  * no command, or needs an interpreter that is missing or is no shell. The memory is never freed. */
 bool script_read(struct script *s, const char *file, char **why);
 
+/* Returns true if the script can read another file with `.` or `source`. */
+bool script_may_read_file(const struct script *s);
+
 /* Writes the files that the script needs to the folder of the ensemble. Returns the command line that runs the script,
  * for script_argv_free(); NULL with *why on failure. */
 char **script_prepare(const struct script *s, const char *folder, char **why);

@@ -9,6 +9,8 @@
 #include "launcher/cli/command.h"
 #include "os/files/text.h"
 
+static constexpr int SHELL_NOT_FOUND = 127;
+
 /* The place is that of the innermost caller outside of our functions. The first argument is the depth of subshells
  * at which the caller is the script itself. The second one is the command, whose first word counts if it is a name.
  * The variables have our prefix, because `local` fails for a name that the script has made read-only. */
@@ -50,14 +52,6 @@ static const char zsh_traps[] =
     "}\n"
     "TRAPZERR() { if [[ -o err_exit ]]; then pseudo_cluster_note_end 2>/dev/null; fi; }\n";
 
-/* Returns true if the text can read another file with `.` or `source`. */
-static bool may_read_file(const char *text)
-{
-    for (const char *dot = text; (dot = strstr(dot, ". ")); dot++)
-        if (dot == text || strchr(" \t\n;&(", dot[-1])) return true;
-    return strstr(text, "source ") != NULL;
-}
-
 void script_end_put_traps(struct bytes *b, const struct script *s)
 {
     const char *name = strrchr(s->shell[0], '/') ? strrchr(s->shell[0], '/') + 1 : s->shell[0];
@@ -70,7 +64,7 @@ void script_end_put_traps(struct bytes *b, const struct script *s)
 
     /* With -E, a script's own trap would also run in functions and subshells. Another file can set it. */
     bytes_printf(b, "%s%s", bash_function, allows_trap ? bash_error_trap : "");
-    if (!strstr(text, " ERR") && !may_read_file(text)) bytes_printf(b, "set -E\n");
+    if (!strstr(text, " ERR") && !script_may_read_file(s)) bytes_printf(b, "set -E\n");
 
     /* An alias would also replace the name of a function, and in older releases a pattern of `case`. */
     bool has_other_exit = strstr(text, "\nexit(") || strstr(text, "\nexit (") || strstr(text, "exit)");
@@ -85,14 +79,15 @@ static char *line_of(const struct script *s, long number)
     return xasprintf("%.*s", SLICE_ARG(line));
 }
 
-/* Returns true if the name is no value of a variable, as it can be after `eval`. line: "" if it is unknown. */
-static bool may_show(const char *name, const char *line)
+/* Returns true if the name is no data. After `eval`, it can be the value of a variable, and a command that was not
+ * found can be an argument on a wrong line. line: "" if it is unknown. */
+static bool may_show(const char *name, const char *line, int exit)
 {
-    return command_find(name) || (strstr(line, name) && !strstr(line, "eval"));
+    return command_find(name) || (strstr(line, name) && !strstr(line, "eval") && exit != SHELL_NOT_FOUND);
 }
 
 /* Reads the record "LINE NAME FILE", and modifies it. */
-static struct script_end end_at_place(const struct script *s, char *record)
+static struct script_end end_at_place(const struct script *s, char *record, int exit)
 {
     const char *number = strsep(&record, " "), *name = strsep(&record, " "), *file = record;
     if (!file) return (struct script_end){};
@@ -102,10 +97,11 @@ static struct script_end end_at_place(const struct script *s, char *record)
     bool is_copy = s->needs_copy && base && strcmp(base, "/" SCRIPT_COPY) == 0;
     bool is_script = is_copy || strcmp(file, s->path) == 0;
     char *line = is_script ? line_of(s, strtol(number, NULL, 10)) : xstrdup("");
-    if (!may_show(name, line)) name = "";
+    if (!may_show(name, line, exit)) name = "";
 
-    /* The folders of another file can come from variables. */
+    /* The path of another file can come from variables. */
     if (base) file = base + 1;
+    if (!strstr((const char *)s->text.data, file)) file = "another file";
     struct script_end end = {.text = xasprintf("line %s%s%s%s%s", number, is_script ? "" : " of ",
                                                is_script ? "" : file, *name ? ": " : "", name),
                              .has_assertion = strcmp(name, "assert") == 0 || strstr(line, "assert")};
@@ -119,7 +115,7 @@ static struct script_end end_in_function(char *name)
     return (struct script_end){.text = name, .has_assertion = strcmp(name, "assert") == 0};
 }
 
-struct script_end script_end_read(const struct script *s, const char *folder)
+struct script_end script_end_read(const struct script *s, const char *folder, int exit)
 {
     char *path = xasprintf("%s/run/" SCRIPT_FAILURES, folder), *function = NULL;
     struct script_end end = {};
@@ -131,7 +127,7 @@ struct script_end script_end_read(const struct script *s, const char *folder)
         char *record = xasprintf("%.*s", SLICE_ARG(line));
         free(function);
         function = *record == '-' && strcmp(record + 1, SCRIPT_LIST) != 0 ? xstrdup(record + 1) : NULL;
-        if (*record == '@') end = end_at_place(s, record + 1);
+        if (*record == '@') end = end_at_place(s, record + 1, exit);
         free(record);
     }
 

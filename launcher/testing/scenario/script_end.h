@@ -14,7 +14,7 @@ struct script_end {
     bool has_assertion; /* the command is `assert`, or its line contains that word */
 };
 
-/* The caller frees the text. */
-[[nodiscard]] struct script_end script_end_read(const struct script *s, const char *folder);
+/* exit: the exit code of the script. The caller frees the text. */
+[[nodiscard]] struct script_end script_end_read(const struct script *s, const char *folder, int exit);
 
 #endif

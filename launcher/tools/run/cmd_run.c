@@ -262,7 +262,7 @@ static void run_both(struct run_request *w, const char *folder, struct cluster_h
     }
 
     await_jobs();
-    if (w->scenario && scenario.exit) script_end = script_end_read(&w->script, folder);
+    if (w->scenario && scenario.exit) script_end = script_end_read(&w->script, folder, scenario.exit);
     if (w->scenario && !scenario.exit) scenario.exit = script_check_failures(folder);
     if (ensemble) end_services(ensemble); /* they can run in the sandbox */
 

@@ -100,10 +100,19 @@ class End(Case):
                 status, tap, _ = self.run_script(text + "\n", first)
                 self.assertEqual((status, tap[0]), (1, "not ok 1 - serving = 8"), first + text)
 
-    def test_a_condition_that_is_repeated_as_a_test(self) -> None:
-        for last, ends in ("assert serving 9", [True, False]), ("f() { assert serving 9; }; f || exit 1", [False, False]):
-            status, tap, _ = self.run_script(f"{self.HANDLED}{last}\n")
-            self.assertEqual((status, [" # SKIP " in line for line in tap if "serving = 9" in line]), (1, ends), last)
+    def test_a_condition_hides_no_other_assertion(self) -> None:
+        other = pathlib.Path(self.folder, "other.sh")
+        other.write_text("pseudo-cluster assert serving 8\n")
+        library = pathlib.Path(self.folder, "library.sh")
+        library.write_text("assert serving 8 || exit 1\n")
+        waits = "until assert serving '>' 0; do :; done\n"
+        for text in (f"{waits}sh '{other}'", f"{waits}. '{library}'", f"{waits}(\nassert serving 8\n) || exit 1",
+                     'check() {\n  if assert "$@"; then :; else f=1; fi\n}\ncheck serving 8\nexit $f'):
+            status, tap, _ = self.run_script(text + "\n")
+            self.assertEqual((status, [line[:6] for line in tap if "serving = 8" in line]), (1, ["not ok"]), text)
+
+    def test_a_condition_with_a_variable_is_not_the_cause(self) -> None:
+        self.assert_ends('n=9\nif assert serving "$n"; then :; fi\nassert running 1\nfalse\n', "1 (line 5: false)")
 
     def assert_no_secret(self, text: str, first: str) -> None:
         page, junit = pathlib.Path(self.folder, "report.html"), pathlib.Path(self.folder, "report.xml")
@@ -119,7 +128,9 @@ class End(Case):
                      f"cd '{self.folder}'; mkdir hunter2; echo false >hunter2/a.sh; . ./hunter2/a.sh\n"):
             self.assert_no_secret(text, BASH)
 
-    def test_reports_omit_a_command_of_eval(self) -> None:
+    def test_reports_omit_a_name_that_is_data(self) -> None:
+        self.assert_no_secret("exec 2>/dev/null\ntrue token \\ \n  hunter2\n", BASH)
+        self.assert_no_secret(f"cd '{self.folder}'; T=hunter2; echo false >$T.env; . ./$T.env\n", BASH)
         self.assert_no_secret("hunter2() { return 1; }; T=hunter2; eval $T\n", BASH)
         self.assert_no_secret(f"cd '{self.folder}'; ln -s {shutil.which('false')} hunter2; T=./hunter2; eval $T\n", BASH)
 

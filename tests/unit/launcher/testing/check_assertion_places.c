@@ -8,12 +8,12 @@ static const struct {
     const char *script;
     struct assertion_places places;
 } rows[] = {
-    {"if assert serving 9; then :; fi", {.in_condition = true}},
-    {"  elif ! pseudo-cluster assert serving 9 2>/dev/null\nthen", {.in_condition = true}},
-    {"until running && assert serving \"$n\"; do :; done", {.in_condition = true}},
-    {"while\tout=$(assert serving 9); do :; done", {.in_condition = true}},
-    {"if assert serving 9; then :; fi\nassert serving 9 # again", {.in_condition = true, .alone = true}},
-    {"assert serving 9\nfalse || true\n", {.alone = true}},
+    {"if assert serving 9; then :; fi", {.same_condition = true}},
+    {"  elif ! pseudo-cluster assert serving 9 2>/dev/null\nthen", {.same_condition = true}},
+    {"until running && assert serving \"$n\"; do :; done", {.similar_condition = true}},
+    {"while\tout=$(assert serving 9); do :; done", {.same_condition = true}},
+    {"if assert serving 9; then :; fi\nassert serving 9 # again", {.same_condition = true, .elsewhere = true}},
+    {"assert serving 9\nfalse || true\n", {.elsewhere = true}},
     {"if true; then assert serving 9; fi", {.elsewhere = true}},
     {"while true;do assert serving 9; done", {.elsewhere = true}},
     {"ifconfig; assert serving 9", {.elsewhere = true}},
@@ -21,6 +21,7 @@ static const struct {
     {"assert serving 9 || failed=1", {.elsewhere = true}},
     {"assert serving 9 \\\n  | tee log", {.elsewhere = true}},
     {"check() { assert \"$@\"; }", {.elsewhere = true}},
+    {"if assert \"$@\"; then :; else failed=1; fi", {.elsewhere = true}},
     {"alias check='pseudo-cluster assert'", {.elsewhere = true}},
     {"if assert serving 90; then assert running 9; assert serving 9 more; fi", {}},
     {"# assert serving 9\nreassert serving 9\nassert_all serving 9\n", {}},
@@ -32,8 +33,8 @@ CASE("assertion_places", NULL, NULL)
 TEST_LOOP(each_row, 0, sizeof rows / sizeof *rows)
 {
     struct assertion_places found = assertion_places_find(rows[_i].script, "serving 9 ");
-    ck_assert_int_eq(found.in_condition, rows[_i].places.in_condition);
-    ck_assert_int_eq(found.alone, rows[_i].places.alone);
+    ck_assert_int_eq(found.same_condition, rows[_i].places.same_condition);
+    ck_assert_int_eq(found.similar_condition, rows[_i].places.similar_condition);
     ck_assert_int_eq(found.elsewhere, rows[_i].places.elsewhere);
 }
 
