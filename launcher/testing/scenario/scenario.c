@@ -82,7 +82,7 @@ static void take_mark(json_t *failed, const char *line, bool *has_result)
 }
 
 /* Returns true if a false assertion was only a condition. In any other case, it can be the cause of the script's
- * failure. A similar condition counts only if the assertion cannot come from another file or program. */
+ * failure. A similar condition counts only if the assertion cannot come from another program. */
 static bool was_condition(const json_t *one, const struct script *script)
 {
     bool is_of_function = FIELD_HAS(one, scenario_check_object, handled);
@@ -90,8 +90,8 @@ static bool was_condition(const json_t *one, const struct script *script)
 
     struct assertion_places places =
         assertion_places_find((const char *)script->text.data, FIELD(one, scenario_check_object, words));
-    if (places.elsewhere) return false;
-    return places.same_condition || (places.similar_condition && is_of_function && !script_may_read_file(script));
+    if (places.elsewhere || script_may_read_file(script)) return false;
+    return places.same_condition || (places.similar_condition && is_of_function);
 }
 
 static void judge(json_t *all, const struct script *failed_script)

@@ -111,6 +111,9 @@ class End(Case):
             status, tap, _ = self.run_script(text + "\n")
             self.assertEqual((status, [line[:6] for line in tap if "serving = 8" in line]), (1, ["not ok"]), text)
 
+        status, tap, _ = self.run_script(f"if assert serving 8; then :; fi\n. '{library}'\n")
+        self.assertEqual((status, [line[:6] for line in tap if "serving = 8" in line][-1]), (1, "not ok"))
+
     def test_a_condition_with_a_variable_is_not_the_cause(self) -> None:
         self.assert_ends('n=9\nif assert serving "$n"; then :; fi\nassert running 1\nfalse\n', "1 (line 5: false)")
 
