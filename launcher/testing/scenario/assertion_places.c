@@ -1,3 +1,4 @@
+/* Searches the text of a script for the word `assert`, and compares the arguments after it. */
 #include "launcher/testing/scenario/assertion_places.h"
 
 #include <ctype.h>

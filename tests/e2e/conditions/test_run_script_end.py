@@ -115,7 +115,8 @@ class End(Case):
         self.assertEqual((status, [line[:6] for line in tap if "serving = 8" in line][-1]), (1, "not ok"))
 
     def test_a_condition_with_a_variable_is_not_the_cause(self) -> None:
-        self.assert_ends('n=9\nif assert serving "$n"; then :; fi\nassert running 1\nfalse\n', "1 (line 5: false)")
+        condition = self.HANDLED.replace("9", '"$n"')
+        self.assert_ends(f"n=9\n{condition}assert running 1\nfalse\n", "1 (line 5: false)")
 
     def assert_no_secret(self, text: str, first: str) -> None:
         page, junit = pathlib.Path(self.folder, "report.html"), pathlib.Path(self.folder, "report.xml")
