@@ -12,6 +12,7 @@ import tempfile
 import time
 import urllib.request
 import zipfile
+import zlib
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
@@ -43,9 +44,9 @@ def launcher_variables(options: list[str]) -> dict[str, str]:
 
 
 def flags(class_path: str, stem: str, port: Callable[[], int], large: bool = False) -> list[str]:
-    """Returns the options for a server's JVM. `stem` is the path of the archive without its suffix. While another process creates the archive,
-    it is not used. The JVM silently ignores an archive of another Java version or other jars, and then starts slowly."""
-    archive = Path(stem + ("-large.aot" if large else "-small.aot"))
+    """Returns the options for a server's JVM. `stem` begins the path of the archive, and each class path gets its own. While another process
+    creates the archive, it is not used. The JVM silently ignores an archive of another Java version or other jars, and then starts slowly."""
+    archive = Path(f"{stem}-{zlib.crc32(class_path.encode()):08x}-{'large' if large else 'small'}.aot")
     if not archive.exists():
         # The archives take a minute to create, which only a run of all rings regains.
         if not os.environ.get("CI"):
