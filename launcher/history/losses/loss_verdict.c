@@ -1,6 +1,7 @@
 /* Compares the histories of the leaders in a ledger. */
 #include "launcher/history/losses/loss_verdict.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -170,6 +171,7 @@ static void report(struct ledger *l, const struct missing *m, int leader, enum l
                                  .is_partial = m->is_partial};
 
     const struct ledger_entry *first = m->n ? m->writes[m->n - 1] : m->root;
+    assert(first);
     if (m->n) {
         loss->first.zxid = first->zxid;
         loss->first.txn = first->txn;

@@ -318,12 +318,12 @@ static void scan_word(struct scan *s, struct commands *c)
 /* Returns false if the parenthesis ends a substitution. */
 static bool scan_closing(struct scan *s, struct commands *c)
 {
+    if (c->open.len == 0) return false;
     if (innermost(c) == COMPOUND_PATTERNS) {
         c->open.data[c->open.len - 1] = COMPOUND_BRANCH;
         c->next = NEXT_COMMAND;
         return true;
     }
-    if (c->open.len == 0) return false;
 
     end_list(s, c, false);
     close_compound(c);
