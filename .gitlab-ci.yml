@@ -62,7 +62,7 @@ laptop:
     - if: $CI_PIPELINE_SOURCE == "schedule"
   parallel:
     matrix:
-      - SYSTEM: [sid --venv, sid --clang, trixie --no-sudo]
+      - SYSTEM: [trixie, sid --venv, sid --clang, trixie --no-sudo]
   script:
     - apt-get install -y --no-install-recommends mmdebstrap
     - .ci/laptop $SYSTEM

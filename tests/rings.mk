@@ -1,7 +1,7 @@
 # Four rings of tests: quick runs before each commit, peers and slow before a push, and nightly each night and before a release.
 #   make check          the tests of the ring quick
 #   make check-peers    tests that start a JVM, a browser or another project's suite
-#   make check-slow     2,000 seeds, seeded bugs, long kill tests, torture and packages
+#   make check-slow     2,000 seeds, seeded bugs, long kill tests, torture and the installation
 #   make check-nightly  expensive variants of other tests: another processor, release or framework, or a longer search
 #   make check-all      all four
 # Tests for tests/support/harness.py choose their ring by a mark. Check programs and fuzz corpora are the C_TESTS. They are quick,
@@ -51,8 +51,6 @@ SLOW_TESTS = \
 	tests/sim/check_restarts_more.sh \
 	$(SLOW_C_TESTS) \
 	tests/packages/check_musl_headers.py \
-	tests/packages/check_portable.py \
-	tests/packages/check_image.py \
 	tests/packages/check_install.py \
 	tests/packages/check_workflows.py \
 	tests/e2e/tools/test_torture.sh
@@ -62,6 +60,8 @@ NIGHTLY_TESTS = \
 	tests/check_nightly.py \
 	tests/packages/check_arm64.py \
 	tests/packages/check_packages.py \
+	tests/packages/check_portable.py \
+	tests/packages/check_image.py \
 	tests/packages/check_reproducible.py \
 	tests/packages/check_musl_runs.py \
 	tests/sim/check_seeds_store_more.sh \

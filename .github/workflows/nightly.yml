@@ -51,7 +51,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        system: [sid --venv, sid --clang, trixie --no-sudo]
+        system: [trixie, sid --venv, sid --clang, trixie --no-sudo]
     runs-on: ubuntu-latest
     timeout-minutes: 60
     container:

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""usage: macos.py [--no-tests] SOURCES BUILD
+"""usage: macos.py SOURCES BUILD
 
 Runs configure for a Mac with Apple's processor, and compiles and links all programs and tests in the folder BUILD, without optimization.
-Nothing is run. SOURCES is a folder with a configure script, in which nothing has been built. --no-tests omits the tests.
+Nothing is run. SOURCES is a folder with a configure script, in which nothing has been built.
 
 The compiler of zig has most headers of macOS and the symbols of libSystem. The folder macos_sdk stands in for the other headers. The libraries
 of this machine stand in for those of Homebrew, with their headers and their lists of symbols. `./bootstrap tests` installs them."""
@@ -86,7 +86,7 @@ Libs: -L{libraries} -l{name}
 """, encoding="utf-8")
 
 
-def build_programs(sources: Path, build: Path, goals: list[str]) -> None:
+def build_programs(sources: Path, build: Path) -> None:
     zig = output("sh", str(sources / "packaging/cross/zig"))
     root = build / "system"
     make_system(root)
@@ -102,7 +102,7 @@ def build_programs(sources: Path, build: Path, goals: list[str]) -> None:
 
     # The launcher would print the completions for shells, but it cannot run here.
     jobs = os.environ.get("JOBS") or str(os.cpu_count())
-    subprocess.run(["make", "-s", "-k", "-j" + jobs, "V=1", f"LAUNCHER={shutil.which('true')}", *goals], cwd=build, env=env, check=True)
+    subprocess.run(["make", "-s", "-k", "-j" + jobs, "V=1", f"LAUNCHER={shutil.which('true')}", "check", "TESTS="], cwd=build, env=env, check=True)
 
 
 def problems_of(build: Path) -> list[str]:
@@ -123,14 +123,13 @@ def problems_of(build: Path) -> list[str]:
 
 def main() -> int:
     parser = argparse.ArgumentParser(usage=(__doc__ or "").removeprefix("usage: "))
-    parser.add_argument("--no-tests", action="store_true")
     parser.add_argument("sources", type=Path)
     parser.add_argument("build", type=Path)
     args = parser.parse_args()
 
     build = args.build.resolve()
     try:
-        build_programs(args.sources.resolve(), build, ["all"] if args.no_tests else ["check", "TESTS="])
+        build_programs(args.sources.resolve(), build)
         problems = problems_of(build)
     except subprocess.CalledProcessError as e:
         problems = [f"{os.path.basename(e.cmd[0])} has exited with {e.returncode}"]
@@ -138,7 +137,7 @@ def main() -> int:
     for problem in problems:
         print("macOS: " + problem)
     if not problems:
-        print(f"macOS: all programs{'' if args.no_tests else ' and tests'} compile and link")
+        print("macOS: all programs and tests compile and link")
     return 1 if problems else 0
 
 

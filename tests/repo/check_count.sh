@@ -107,13 +107,6 @@ expect 0 "   2 there is no go
    1 needs root
    1 no reason in $tmp/tests/away.log" --skips
 
-plant check_whole PASS </dev/null
-plant check_part PASS <<'END'
-ok - test_a # SKIP needs root
-100%: Checks: 2, Failures: 0, Errors: 0
-END
-expect 0 "$tmp/check_part.log" --skipping
-
 # A program that reports the time of its tests is not listed itself.
 plant tests/check_slow FAIL <<'END'
 ok 1 - f.A.test_a (9.00 s) (1.50 s of processor time)
