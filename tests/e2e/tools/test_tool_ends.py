@@ -107,7 +107,10 @@ class Ends(launcher_case.Case):
     def test_a_read_only_folder_is_deleted(self) -> None:
         os.chmod(self.folder, 0o777)
         script = 'cd "$PSEUDO_CLUSTER_DIR"; mkdir -p a/b/c; touch a/b/c/file; chmod 500 a/b/c; chmod 0 a/b; chmod 400 a'
-        subprocess.run([program("pseudo-cluster"), "run", "-q", "-n", "1", "--", "sh", "-ec", script], env=self.env, cwd=self.folder, check=True,
+        # The other user may have no access to the build folder.
+        launcher, server = (shutil.copy(program(name), self.folder) for name in ("pseudo-cluster", "zkserver"))
+        self.env["PSEUDO_CLUSTER_ZKSERVER"] = server
+        subprocess.run([launcher, "run", "-q", "-n", "1", "--", "sh", "-ec", script], env=self.env, cwd=self.folder, check=True,
                        timeout=self.limit, **needs.without_privileges())
         self.assertEqual(list(pathlib.Path(self.folder).glob("pseudo-cluster-??????")), [])
 
