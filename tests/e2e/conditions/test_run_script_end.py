@@ -111,8 +111,9 @@ class End(Case):
             status, tap, _ = self.run_script(text + "\n")
             self.assertEqual((status, [line[:6] for line in tap if "serving = 8" in line]), (1, ["not ok"]), text)
 
-        status, tap, _ = self.run_script(f"if assert serving 8; then :; fi\n. '{library}'\n")
-        self.assertEqual((status, [line[:6] for line in tap if "serving = 8" in line][-1]), (1, "not ok"))
+        for last in f". '{library}'", f"sh '{other}'":
+            status, tap, _ = self.run_script(f"if assert serving 8; then :; fi\n{last}\n")
+            self.assertEqual((status, [line[:6] for line in tap if "serving = 8" in line][-1]), (1, "not ok"), last)
 
     def test_a_condition_with_a_variable_is_not_the_cause(self) -> None:
         condition = self.HANDLED.replace("9", '"$n"')
