@@ -79,8 +79,8 @@ static char *line_of(const struct script *s, long number)
     return xasprintf("%.*s", SLICE_ARG(line));
 }
 
-/* Returns true if the name is no data. After `eval`, it can be the value of a variable, and a command that was not
- * found can be an argument on a wrong line. line: "" if it is unknown. */
+/* Returns true if the name is no data. After `eval`, it can be the value of a variable. If the command was not
+ * found, it can be a misplaced argument. line: "" if it is unknown. */
 static bool may_show(const char *name, const char *line, int exit)
 {
     return command_find(name) || (strstr(line, name) && !strstr(line, "eval") && exit != SHELL_NOT_FOUND);
