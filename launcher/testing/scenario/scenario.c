@@ -27,8 +27,8 @@ void scenario_report(const char *name, bool passed, const char *is, const char *
     const char *path = getenv(REPORT_VARIABLE);
     int fd = path && *path ? open(path, O_WRONLY | O_APPEND | O_CLOEXEC) : -1;
     if (fd < 0) return;
-    json_t *line =
-        OBJECT(scenario_check_object, (name, name), (passed, passed), (is, is), (t, clock_us()), (words, words), (parent, getppid()));
+    json_t *line = OBJECT(scenario_check_object, (name, name), (passed, passed), (is, is), (t, clock_us()),
+                          (words, words), (parent, getppid()));
     char *dumped = json_dumps(line, JSON_COMPACT), *text = xasprintf("%s\n", dumped);
     /* A single write(), because several assertions can run at the same time. */
     if (write(fd, text, strlen(text)) < 0)

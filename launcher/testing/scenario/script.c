@@ -245,8 +245,7 @@ static void put_failure_function(struct bytes *b)
     bytes_printf(b, AND_LIST_CHECK
                  "() {\n"
                  "    if [ \"${2-}\" = process ]; then case $- in *e*) return 0 ;; *) return \"$1\" ;; esac; fi\n"
-                 "    [ \"$1\" = 0 ] || pseudo_cluster_failed \"$1\" \"${pseudo_cluster_last:-" SCRIPT_LIST
-                 "}\"\n"
+                 "    [ \"$1\" = 0 ] || pseudo_cluster_failed \"$1\" \"${pseudo_cluster_last:-" SCRIPT_LIST "}\"\n"
                  "}\n");
 }
 
