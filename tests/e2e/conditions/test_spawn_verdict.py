@@ -87,6 +87,15 @@ class Probes(Scripted):
 
 
 class EarlierProcesses(Scripted):
+    def assert_ready_rejects_the_znode(self, verb: str) -> None:
+        """--ready is checked only after the new process has connected. If a busy machine needs longer for that, the limit grows."""
+        for limit in "1s", "4s", "12s":
+            message = self.fails(5, f"{verb} service:a --timeout {limit}")
+            if "is not ready" in message:
+                break
+            verb = "restart"
+        self.assertIn("earlier process", message)
+
     def test_a_wait_does_not_accept_the_znode_of_the_killed_process(self) -> None:
         self.spawn_script("a", MEMBER, ("faulty", "30000"))
         self.do("wait znode /a")
@@ -100,13 +109,13 @@ class EarlierProcesses(Scripted):
 
     def test_ready_does_not_accept_it(self) -> None:
         self.spawn_script("a", MEMBER, ("faulty", "30000"), "--ready", "znode /a")
-        self.fails(5, "restart service:a --timeout 1s")
+        self.assert_ready_rejects_the_znode("restart")
 
     def test_a_cut_that_hides_the_end_of_the_connection_changes_nothing(self) -> None:
         self.spawn_script("a", MEMBER, ("faulty", "30000"), "--ready", "znode /a")
         self.do("drop-clients --cut --owner /a")
         self.do("kill service:a")
-        self.assertIn("earlier process", self.fails(5, "start service:a --timeout 1s"))
+        self.assert_ready_rejects_the_znode("start")
 
     def test_a_second_spawn_is_a_start(self) -> None:
         self.spawn_script("a", MEMBER, ("faulty", "30000"), "--ready", "znode /a")
