@@ -130,12 +130,24 @@ export async function lastLineOf(answer) {
   return lines.findLast(({ end }) => end && end !== "failed") ?? throwIfFailure(JSON.stringify(lines.at(-1)));
 }
 
+const lastReadings = new Map(); // by query: the last reading that has begun, until it ends
+
 /** Runs a command that reads files and returns its lines of JSON for which keep() returns true, at most `most`. Rejects
- * with its error message.
+ * with its error message. Readings of the same command end in the order of the calls, so no result replaces a newer one.
  * @returns {Promise<any[]>} */
-export async function read(of, more = {}, { most = Infinity, keep = () => true } = {}) {
+export function read(of, more = {}, { most = Infinity, keep = () => true } = {}) {
+  const query = new URLSearchParams({ of, ...more }).toString();
+  const lines = readLines(query, most, keep);
+  const reading = Promise.allSettled([lastReadings.get(query), lines]).then(() => lines).finally(() => {
+    if (lastReadings.get(query) === reading) lastReadings.delete(query);
+  });
+  lastReadings.set(query, reading);
+  return reading;
+}
+
+async function readLines(query, most, keep) {
   const kept = [];
-  for await (const batch of batchesOf(await ask(`read?${new URLSearchParams({ of, ...more })}`))) {
+  for await (const batch of batchesOf(await ask(`read?${query}`))) {
     kept.push(...batch.filter(keep));
     if (kept.length >= most) break;
   }

@@ -50,4 +50,22 @@ module.exports = {
     if (picture) await page.screenshot({ path: picture });
     return { cards };
   },
+
+  /** Reads the incidents twice, and delays the first request until the second one has ended. Returns the order of the two results. */
+  async overtaken(page) {
+    const same = /of=timeline&last=7$/; // the page itself reads another number
+    const held = [];
+    await page.route(same, async (route) => {
+      if (held.push(route) === 1) return;
+      await route.fulfill({ response: await route.fetch() });
+      await held[0].continue();
+    });
+    const order = await page.evaluate(async () => {
+      const { read } = await import(new URL("show.js", location.href));
+      const ended = [];
+      await Promise.all(["first", "second"].map((name) => read("timeline", { last: 7 }).then(() => ended.push(name))));
+      return ended;
+    });
+    return { order };
+  },
 };
