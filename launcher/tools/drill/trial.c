@@ -171,6 +171,7 @@ struct waiting {
     int64_t began_us;
     int64_t settled_us; /* the last moment at which a session or a restart was pending */
     int64_t reads_us;   /* the look since which a read shows that the service polls, or 0 */
+    int64_t overdue_us; /* the first look with a complete routine after the limit, or 0 */
     struct back_time back;
 };
 
@@ -245,8 +246,22 @@ static int64_t find_limit_us(const struct strike *strike, const struct waiting *
         int64_t reads_us = w->reads_us ? w->reads_us : strike->sampler->at_us;
         until_us = later(until_us, later(reads_us, j->checked_us) + later(within_us, ROUTINE_US));
     }
+    return until_us;
+}
 
-    return has_young_surplus(&j->differences) ? until_us + ROUTINE_US : until_us;
+/* Returns true if the wait for the routine continues. until_us: its limit. */
+static bool awaits_routine(const struct sampler *s, int64_t until_us, struct waiting *w,
+                           const struct trial_judgement *j)
+{
+    if (j->differences.n == 0) return false;
+    if (s->at_us < until_us || s->samples[0].at_us <= j->checked_us) {
+        w->overdue_us = 0;
+        return true;
+    }
+
+    /* A surplus is certain only if all samples have it, however long these take. */
+    if (!w->overdue_us) w->overdue_us = s->at_us;
+    return has_young_surplus(&j->differences) && s->samples[0].at_us < w->overdue_us;
 }
 
 /* Moves the time from which --within counts, while a session or a restart is pending. */
@@ -293,7 +308,7 @@ static bool judge_look(const struct strike *strike, struct waiting *w, struct tr
     if (s->samples[s->n_samples - 1].at_us <= j->checked_us) return false;
 
     int64_t until_us = find_limit_us(strike, w, j);
-    if (j->differences.n > 0 && (s->at_us < until_us || s->samples[0].at_us <= j->checked_us)) {
+    if (awaits_routine(s, until_us, w, j)) {
         const struct routine_item *item = j->differences.all[0].item;
         testbed_report_step(t, "%s: waiting for the routine (%s%s%s)", title, routine_rule_name(item->rule),
                             *item->key ? " " : "", item->key);

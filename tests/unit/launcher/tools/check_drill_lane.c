@@ -54,6 +54,7 @@ static struct truth {
     const char *orphan;   /* a further znode of a damaged process, or NULL */
     const char *weakness; /* the fault that causes it */
     int64_t exit_us;      /* for EXITS: after the end of that fault */
+    int64_t leak_us;      /* for LEAKS: after the end of that fault */
 } truth;
 
 struct process {
@@ -74,6 +75,7 @@ static struct world {
     json_t *lines;
     int64_t back_us[TRIALS_MOST]; /* the true time of each recovery */
     int strikes[TRIALS_MOST], n_results;
+    int64_t within_us;
     bool is_verbose;
 } world;
 
@@ -127,7 +129,8 @@ static void add_request(struct routine_sample *sample, int instance, int32_t op,
 static void observe(struct sampler *s, struct routine_sample *sample, int instance, int64_t previous_us)
 {
     const struct process *p = &world.processes[instance];
-    for (int i = 0; i <= p->n_further + p->has_store; i++) {
+    bool is_leak_pending = p->n_further > 0 && world.now_us < world.struck_us + truth.leak_us;
+    for (int i = 0; i <= p->n_further - is_leak_pending + p->has_store; i++) {
         sample_add_session(sample, instance);
         s->connected[s->n_connected++] = (struct sampled_session){.id = p->session + i, .instance = instance};
         map_put(&s->lasting, (uint64_t)(p->session + i), s);
@@ -356,7 +359,7 @@ static const struct testbed_driver driver = {now_us,        report,        recei
 static void reset(uint64_t seed)
 {
     json_decref(world.lines);
-    world = (struct world){.rnd = {seed}, .now_us = SECOND, .lines = json_array()};
+    world = (struct world){.rnd = {seed}, .now_us = SECOND, .lines = json_array(), .within_us = WITHIN_US};
     truth = (struct truth){
         .instances = 1, .start_us = SECOND, .writes_us = NEVER, .reconnect_us = 100 * MS, .lifetime_us = NEVER};
 }
@@ -376,7 +379,7 @@ static void run_drill(const char *const *trials)
 {
     /* The plan is not used, and this selection keeps it from reading the files of an ensemble. */
     struct drill_options options = {.instances = truth.instances,
-                                    .within_ms = WITHIN_US / MS,
+                                    .within_ms = world.within_us / MS,
                                     .only = json_pack("[s]", "outage"),
                                     .again = {.start = "drill", .command = (char *[]){"service", NULL}}};
     options.service.spec.check = truth.has_check ? "check" : NULL;
@@ -531,6 +534,24 @@ TEST(a_session_that_is_opened_once_gets_a_note_and_a_leak_keeps_its_first_number
     ck_assert_int_eq(FIELD(difference, drill_difference, expected), 1);
     ck_assert_int_eq(FIELD(difference, drill_difference, found), 2);
     ck_assert_ptr_null(line_with("topic", 0));
+}
+
+/* On a busy machine, the first sample with the further session can be later than --within. */
+TEST(a_leak_that_begins_during_the_wait_is_found_with_any_limit)
+{
+    for (int64_t within_us = SECOND; within_us <= 5 * SECOND; within_us += SECOND) {
+        for (int64_t leak_us = 0; leak_us < ROUTINE_US; leak_us += 300 * MS) {
+            reset(1);
+            world.within_us = within_us;
+            truth.defect = LEAKS;
+            truth.weakness = "session-expired";
+            truth.leak_us = leak_us;
+            run_drill((const char *[]){truth.weakness, NULL});
+            ck_assert_msg(strcmp(result_at(0), DRILL_FAILED) == 0,
+                          "--within %" PRId64 "ms: no failure for a leak after %" PRId64 " ms", within_us / MS,
+                          leak_us / MS);
+        }
+    }
 }
 
 /* Otherwise a repetition would strike an instance that only waits for the lead, which is another fault. */
