@@ -14,7 +14,8 @@
 
 enum {
     GAP_MOST_US = 1 * US_PER_S, /* between two samples of a routine */
-    SHORT_TICK_TIMEOUT_US = 10 * US_PER_S
+    SHORT_TICK_TIMEOUT_US = 10 * US_PER_S,
+    FURTHER_RECOVERIES = 2 /* each waits for a steady routine */
 };
 
 struct lane {
@@ -317,6 +318,16 @@ static bool is_sound(const struct attempt *a)
     return j->kind == JUDGED_BACK || (further_sessions_in(j) && j->differences.n == 1);
 }
 
+/* Returns false if the number of sessions keeps changing after this attempt, so that no repetition would compare it. */
+static bool await_steady_sessions(struct lane *l, struct attempt *a)
+{
+    for (int n = 0; routine_count(&l->routine, RULE_SESSIONS) == 0 && routine_has_lasting_session(&l->routine); n++) {
+        if (n == FURTHER_RECOVERIES || a->judgement.message || l->testbed.problem) return false;
+        recover(l, a);
+    }
+    return true;
+}
+
 /* Repeats a fault that has left further sessions, as further_sessions.h describes. *again is empty. Returns the attempt
  * that decides, and completes the record. */
 static struct attempt *repeat_fault(struct lane *l, struct attempt *first, struct attempt *again, bool is_last,
@@ -335,6 +346,10 @@ static struct attempt *repeat_fault(struct lane *l, struct attempt *first, struc
         if (last->judgement.kind == JUDGED_ROUTINE) recover(l, last);
         if (last->judgement.message || t->problem || !further_sessions_next(&further, t->options, &trial.instance))
             break;
+        if (!await_steady_sessions(l, last)) {
+            record->has_changing_sessions = !last->judgement.message && !t->problem;
+            break;
+        }
 
         if (!trial.instance) trial.instance = first->trial.instance;
         attempt_free(again);
@@ -348,7 +363,7 @@ static struct attempt *repeat_fault(struct lane *l, struct attempt *first, struc
         first->judgement.age_us = last->judgement.age_us;
 
     struct attempt *decisive = first;
-    if (further.has_leak) {
+    if (further.has_leak || record->has_changing_sessions) {
         record->has_leak = true;
         record->leaker = further.leaker;
     } else if (last->strike.omitted && is_sound(first)) {

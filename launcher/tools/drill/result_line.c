@@ -156,7 +156,9 @@ static void put_evidence(struct bytes *b, const struct trial_record *r)
                      r->previous->name);
     bytes_printf(b, "%s", r->facts->blocks ? r->facts->blocks : "");
 
-    if (r->has_leak && r->leaker && r->options->instances > 1)
+    if (r->has_changing_sessions)
+        bytes_printf(b, "The number of sessions kept changing afterwards.\n");
+    else if (r->has_leak && r->leaker && r->options->instances > 1)
         bytes_printf(b, "When the fault was repeated, instance %d gained sessions a second time.\n", r->leaker);
     else if (r->has_leak)
         bytes_printf(b, "When the fault was repeated, the service gained sessions again.\n");

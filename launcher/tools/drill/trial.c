@@ -171,7 +171,7 @@ struct waiting {
     int64_t began_us;
     int64_t settled_us; /* the last moment at which a session or a restart was pending */
     int64_t reads_us;   /* the look since which a read shows that the service polls, or 0 */
-    int64_t overdue_us; /* the first look with a complete routine after the limit, or 0 */
+    int64_t overdue_us; /* the first sample after the limit of the wait, or 0 */
     struct back_time back;
 };
 
@@ -249,19 +249,17 @@ static int64_t find_limit_us(const struct strike *strike, const struct waiting *
     return until_us;
 }
 
-/* Returns true if the wait for the routine continues. until_us: its limit. */
+/* Returns true if the wait for the routine continues. until_us: its limit. The sampler is complete. */
 static bool awaits_routine(const struct sampler *s, int64_t until_us, struct waiting *w,
                            const struct trial_judgement *j)
 {
     if (j->differences.n == 0) return false;
-    if (s->at_us < until_us || s->samples[0].at_us <= j->checked_us) {
-        w->overdue_us = 0;
-        return true;
-    }
+    if (s->at_us < until_us || s->samples[0].at_us <= j->checked_us) return true;
 
-    /* A surplus is certain only if all samples have it, however long these take. */
-    if (!w->overdue_us) w->overdue_us = s->at_us;
-    return has_young_surplus(&j->differences) && s->samples[0].at_us < w->overdue_us;
+    /* A session counts from its second look. So a surplus that has begun before the limit is in each sample after the
+     * first late one, however slow the looks are. */
+    for (size_t i = 0; w->overdue_us < until_us; i++) w->overdue_us = s->samples[i].at_us;
+    return has_young_surplus(&j->differences) && s->samples[0].at_us <= w->overdue_us;
 }
 
 /* Moves the time from which --within counts, while a session or a restart is pending. */

@@ -55,6 +55,8 @@ static struct truth {
     const char *weakness; /* the fault that causes it */
     int64_t exit_us;      /* for EXITS: after the end of that fault */
     int64_t leak_us;      /* for LEAKS: after the end of that fault */
+    int64_t leak_ends_us; /* the further session closes at this time after the fault, or NEVER */
+    int64_t grows_us;     /* after the first leak, a further session follows with this period, or NEVER */
 } truth;
 
 struct process {
@@ -75,7 +77,7 @@ static struct world {
     json_t *lines;
     int64_t back_us[TRIALS_MOST]; /* the true time of each recovery */
     int strikes[TRIALS_MOST], n_results;
-    int64_t within_us;
+    int64_t within_us, look_delay_us, first_leak_us;
     bool is_verbose;
 } world;
 
@@ -126,11 +128,20 @@ static void add_request(struct routine_sample *sample, int instance, int32_t op,
     sample_add_results(sample, op, path, 1, error ? 0 : 1, error);
 }
 
+/* As in the sampler, a leaked session counts from its second look. */
+static int64_t count_further(const struct process *p, int64_t previous_us)
+{
+    if (p->n_further == 0 || truth.defect != LEAKS) return p->n_further;
+
+    int64_t since_us = previous_us - world.struck_us;
+    bool has_last = since_us >= truth.leak_us && since_us < truth.leak_ends_us;
+    return p->n_further - !has_last + ((world.now_us - world.first_leak_us) / truth.grows_us);
+}
+
 static void observe(struct sampler *s, struct routine_sample *sample, int instance, int64_t previous_us)
 {
     const struct process *p = &world.processes[instance];
-    bool is_leak_pending = p->n_further > 0 && world.now_us < world.struck_us + truth.leak_us;
-    for (int i = 0; i <= p->n_further - is_leak_pending + p->has_store; i++) {
+    for (int i = 0; i <= count_further(p, previous_us) + p->has_store; i++) {
         sample_add_session(sample, instance);
         s->connected[s->n_connected++] = (struct sampled_session){.id = p->session + i, .instance = instance};
         map_put(&s->lasting, (uint64_t)(p->session + i), s);
@@ -231,7 +242,7 @@ static void check_servers([[maybe_unused]] struct testbed *t, [[maybe_unused]] c
 static bool look(struct sampler *s)
 {
     int64_t previous_us = s->has_baseline ? s->at_us : world.now_us;
-    if (s->has_baseline) world.now_us += between(200 * MS, LOOK_MOST_US);
+    if (s->has_baseline) world.now_us += between(200 * MS, LOOK_MOST_US) + world.look_delay_us;
     ck_assert_int_lt(world.now_us, 3600 * SECOND);
 
     s->at_us = world.now_us;
@@ -309,7 +320,7 @@ static void inject(struct strike *s)
 
     struct process *victim = &world.processes[s->instance ? s->instance : 1];
     if (truth.defect == EXITS) victim->exit_us = world.now_us + truth.exit_us;
-    if (truth.defect == LEAKS) victim->n_further++;
+    if (truth.defect == LEAKS && victim->n_further++ == 0) world.first_leak_us = world.now_us;
     if (truth.defect == LEAKS_AT_EACH_LEAD && world.leader != leader) world.processes[world.leader].n_further++;
 
     /* A registration that is still to come is not affected. */
@@ -360,8 +371,13 @@ static void reset(uint64_t seed)
 {
     json_decref(world.lines);
     world = (struct world){.rnd = {seed}, .now_us = SECOND, .lines = json_array(), .within_us = WITHIN_US};
-    truth = (struct truth){
-        .instances = 1, .start_us = SECOND, .writes_us = NEVER, .reconnect_us = 100 * MS, .lifetime_us = NEVER};
+    truth = (struct truth){.instances = 1,
+                           .start_us = SECOND,
+                           .writes_us = NEVER,
+                           .reconnect_us = 100 * MS,
+                           .lifetime_us = NEVER,
+                           .leak_ends_us = NEVER,
+                           .grows_us = NEVER};
 }
 
 static void setup(void)
@@ -536,21 +552,49 @@ TEST(a_session_that_is_opened_once_gets_a_note_and_a_leak_keeps_its_first_number
     ck_assert_ptr_null(line_with("topic", 0));
 }
 
-/* On a busy machine, the first sample with the further session can be later than --within. */
-TEST(a_leak_that_begins_during_the_wait_is_found_with_any_limit)
+static void reset_with_leak(int64_t within_us)
 {
-    for (int64_t within_us = SECOND; within_us <= 5 * SECOND; within_us += SECOND) {
-        for (int64_t leak_us = 0; leak_us < ROUTINE_US; leak_us += 300 * MS) {
-            reset(1);
-            world.within_us = within_us;
-            truth.defect = LEAKS;
-            truth.weakness = "session-expired";
-            truth.leak_us = leak_us;
+    reset(1);
+    world.within_us = within_us;
+    truth.defect = LEAKS;
+    truth.weakness = "session-expired";
+}
+
+/* On a busy machine, the first sample with the further session is long after --within. */
+TEST(a_leak_that_begins_within_the_limit_is_found_with_slow_looks)
+{
+    for (int64_t within_us = SECOND; within_us <= 3 * SECOND; within_us += SECOND) {
+        for (int64_t delay_us = 0; delay_us < 2 * SECOND; delay_us += 150 * MS) {
+            reset_with_leak(within_us);
+            truth.leak_us = within_us - (100 * MS);
+            world.look_delay_us = delay_us;
             run_drill((const char *[]){truth.weakness, NULL});
             ck_assert_msg(strcmp(result_at(0), DRILL_FAILED) == 0,
-                          "--within %" PRId64 "ms: no failure for a leak after %" PRId64 " ms", within_us / MS,
-                          leak_us / MS);
+                          "--within %" PRId64 "ms: no failure with looks that take %" PRId64 " ms", within_us / MS,
+                          delay_us / MS);
         }
+    }
+}
+
+TEST(a_job_that_begins_after_the_limit_is_no_leak)
+{
+    reset_with_leak(2 * SECOND);
+    truth.leak_us = 3 * SECOND;
+    truth.leak_ends_us = 8 * SECOND;
+    run_drill((const char *[]){truth.weakness, NULL});
+    ck_assert_str_eq(result_at(0), DRILL_SURVIVED);
+    ck_assert_int_eq(world.strikes[0], 1);
+}
+
+TEST(sessions_that_keep_growing_are_a_leak)
+{
+    for (int64_t grows_us = SECOND; grows_us <= 8 * SECOND; grows_us += 500 * MS) {
+        reset_with_leak(WITHIN_US);
+        truth.grows_us = grows_us;
+        run_drill((const char *[]){truth.weakness, NULL});
+        ck_assert_msg(strcmp(result_at(0), DRILL_FAILED) == 0, "no failure with a session every %" PRId64 " ms",
+                      grows_us / MS);
+        ck_assert_ptr_null(line_with("topic", 0));
     }
 }
 
