@@ -130,19 +130,21 @@ export async function lastLineOf(answer) {
   return lines.findLast(({ end }) => end && end !== "failed") ?? throwIfFailure(JSON.stringify(lines.at(-1)));
 }
 
-const lastReadings = new Map(); // by query: the last reading that has begun, until it ends
+const readings = new Set(); // those in progress
 
 /** Runs a command that reads files and returns its lines of JSON for which keep() returns true, at most `most`. Rejects
- * with its error message. Readings of the same command end in the order of the calls, so no result replaces a newer one.
+ * with its error message. Runs it again if a later call for the same command has ended first, so no result replaces a newer one.
  * @returns {Promise<any[]>} */
-export function read(of, more = {}, { most = Infinity, keep = () => true } = {}) {
-  const query = new URLSearchParams({ of, ...more }).toString();
-  const lines = readLines(query, most, keep);
-  const reading = Promise.allSettled([lastReadings.get(query), lines]).then(() => lines).finally(() => {
-    if (lastReadings.get(query) === reading) lastReadings.delete(query);
-  });
-  lastReadings.set(query, reading);
-  return reading;
+export async function read(of, more = {}, { most = Infinity, keep = () => true } = {}) {
+  const reading = { query: new URLSearchParams({ of, ...more }).toString(), isOvertaken: false };
+  const earlier = [...readings].filter(({ query }) => query === reading.query);
+  readings.add(reading);
+  const lines = readLines(reading.query, most, keep);
+  await Promise.allSettled([lines]);
+
+  readings.delete(reading);
+  for (const one of earlier) one.isOvertaken = true;
+  return reading.isOvertaken ? read(of, more, { most, keep }) : lines;
 }
 
 async function readLines(query, most, keep) {

@@ -51,21 +51,19 @@ module.exports = {
     return { cards };
   },
 
-  /** Reads the incidents twice, and delays the first request until the second one has ended. Returns the order of the two results. */
-  async overtaken(page) {
-    const same = /of=timeline&last=7$/; // the page itself reads another number
-    const held = [];
-    await page.route(same, async (route) => {
-      if (held.push(route) === 1) return;
-      await route.fulfill({ response: await route.fetch() });
-      await held[0].continue();
-    });
-    const order = await page.evaluate(async () => {
-      const { read } = await import(new URL("show.js", location.href));
-      const ended = [];
-      await Promise.all(["first", "second"].map((name) => read("timeline", { last: 7 }).then(() => ended.push(name))));
-      return ended;
-    });
-    return { order };
+  /** Reads the incidents before and after a fault, and delays the first response until the second reading has ended. Returns the number of
+   * incidents in that response and in both results. */
+  async overtaken(page, command, ...rest) {
+    const { promise: held, resolve: hold } = Promise.withResolvers();
+    // The page itself reads another number of incidents.
+    await page.route(/of=timeline&last=7$/, async (route) => hold({ route, response: await route.fetch() }), { times: 1 });
+    const count = () => page.evaluate(async () => (await (await import(new URL("show.js", location.href))).read("timeline", { last: 7 })).length);
+
+    const first = count();
+    const { route, response } = await held;
+    execFileSync(command, [...rest, "kill", "1"]);
+    const second = await count();
+    await route.fulfill({ response });
+    return { delayed: (await response.text()).trim().split("\n").length, first: await first, second };
   },
 };

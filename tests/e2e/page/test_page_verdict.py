@@ -181,9 +181,10 @@ class Verdict(browser.Browser):
         cards = self.cards(folder, ["look", "^boot"], ["select expire", "2 sessions expired"])
         self.assertEqual([line for card in cards for line in card["lines"] if "without spawn" in line], [])
 
-    def test_a_slow_reading_does_not_replace_a_later_one(self) -> None:
-        self.page(1)
-        self.assertEqual(self.see("overtaken")["order"], ["first", "second"])
+    def test_a_slow_reading_neither_delays_nor_replaces_a_later_one(self) -> None:
+        folder = self.page(1)
+        seen = self.see("overtaken", program("pseudo-cluster"), "-C", folder)
+        self.assertEqual((seen["delayed"], seen["first"], seen["second"]), (1, 2, 2))
 
     def test_ten_services_have_a_line_each_and_other_clients_share_one(self) -> None:
         folder = self.page(3)
