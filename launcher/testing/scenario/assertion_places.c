@@ -6,6 +6,7 @@
 
 #define BLANKS " \t"
 #define ASSERT "assert"
+#define PROGRAM "pseudo-cluster"
 
 static bool is_literal(char c)
 {
@@ -45,25 +46,44 @@ static bool is_in_condition(const char *first, const char *at)
     return true;
 }
 
+/* Returns true if the word of the program precedes `at`. */
+static bool follows_program(const char *first, const char *at)
+{
+    while (at > first && strchr(BLANKS, at[-1])) at--;
+    size_t n = strlen(PROGRAM);
+    return (size_t)(at - first) >= n && strncmp(at - n, PROGRAM, n) == 0;
+}
+
+/* A word can also begin as the value of a variable, as in check=assert or ${CHECK:-assert}. */
+static bool begins_word(const char *first, const char *at)
+{
+    return at == first || !is_literal(at[-1]) || strchr("=-", at[-1]);
+}
+
+/* first: the first word of a line that is no comment. */
+static void search_line(struct assertion_places *places, const char *first, const char *words)
+{
+    static const char *const evaluators[] = {"eval", nullptr};
+    static const char *const verbs[] = {ASSERT, nullptr};
+    for (const char *at = first; *at && *at != '\n'; at++) {
+        if (!begins_word(first, at)) continue;
+        if (begins_with_one_of(at, evaluators)) places->elsewhere = true;
+
+        const char *rest = begins_with_one_of(at, verbs) ? after_literals(at + strlen(ASSERT), words) : nullptr;
+        if (!rest) continue;
+        if (rest == words || !is_in_condition(first, at)) {
+            places->elsewhere = true;
+        } else {
+            places->condition = true;
+            places->same_program |= !*rest && follows_program(first, at);
+        }
+    }
+}
+
 struct assertion_places assertion_places_find(const char *script, const char *words)
 {
     struct assertion_places places = {};
-    for (const char *at = script; (at = strstr(at, ASSERT)); at++) {
-        const char *arguments = at + strlen(ASSERT), *line = at;
-        bool is_word = (at == script || !is_literal(at[-1])) && !is_literal(*arguments);
-        const char *rest = is_word ? after_literals(arguments, words) : nullptr;
-        if (!rest) continue;
-
-        while (line > script && line[-1] != '\n') line--;
-        const char *first = line + strspn(line, BLANKS);
-        if (*first == '#') continue;
-
-        if (rest == words || !is_in_condition(first, at))
-            places.elsewhere = true;
-        else if (*rest)
-            places.similar_condition = true;
-        else
-            places.same_condition = true;
-    }
+    for (const char *first = script; *(first += strspn(first, BLANKS "\n")); first += strcspn(first, "\n"))
+        if (*first != '#') search_line(&places, first, words);
     return places;
 }

@@ -6,9 +6,9 @@
 /* A condition stands on the line of `if`, `elif`, `while` or `until`, before `then` or `do`, and its first argument is
  * literal. */
 struct assertion_places {
-    bool same_condition;    /* a condition has exactly these arguments */
-    bool similar_condition; /* a condition has them up to its first argument that is not literal */
-    bool elsewhere;         /* another place can have them */
+    bool condition;    /* a condition has these arguments, up to its first one that is not literal */
+    bool same_program; /* a condition has exactly these arguments, and follows the word `pseudo-cluster` */
+    bool elsewhere;    /* another place can have them, such as an `eval` */
 };
 
 /* words: the arguments of `assert`, each followed by a space. */

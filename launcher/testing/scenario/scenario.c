@@ -91,8 +91,8 @@ static bool was_condition(const json_t *one, const struct script *script, pid_t 
     if (places.elsewhere) return false;
 
     bool is_of_function = FIELD_HAS(one, scenario_check_object, handled);
-    if (!is_of_function) return places.same_condition && FIELD(one, scenario_check_object, parent) == shell;
-    return FIELD(one, scenario_check_object, handled) && (places.same_condition || places.similar_condition);
+    if (!is_of_function) return places.same_program && FIELD(one, scenario_check_object, parent) == shell;
+    return FIELD(one, scenario_check_object, handled) && places.condition;
 }
 
 static void judge(json_t *all, pid_t shell, const struct script *failed_script)

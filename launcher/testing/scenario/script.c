@@ -307,9 +307,12 @@ static void put_functions(struct bytes *b, const struct script *s)
 bool script_may_read_file(const struct script *s)
 {
     const char *text = (const char *)s->text.data;
-    for (const char *dot = text; (dot = strstr(dot, ". ")); dot++)
-        if (dot == text || strchr(" \t\n;&(", dot[-1])) return true;
-    return strstr(text, "source ") != NULL;
+    for (const char *at = text; *at; at++) {
+        size_t n = *at == '.' ? 1 : strncmp(at, "source", strlen("source")) == 0 ? strlen("source") : 0;
+        bool begins_word = at == text || strchr(BLANKS "\n;&|()`'\"\\", at[-1]);
+        if (n && begins_word && at[n] && strchr(BLANKS "\\", at[n])) return true;
+    }
+    return false;
 }
 
 static char *failures_path(const char *folder)

@@ -105,13 +105,15 @@ class End(Case):
         other.write_text("pseudo-cluster assert serving 8\n")
         library = pathlib.Path(self.folder, "library.sh")
         library.write_text("assert serving 8 || exit 1\n")
-        waits = "until assert serving '>' 0; do :; done\n"
+        waits = "n=1\nuntil assert serving $n; do :; done\n"
         for text in (f"{waits}sh '{other}'", f"{waits}. '{library}'", f"{waits}(\nassert serving 8\n) || exit 1",
+                     f"{waits}case x in x). '{library}';; esac", f"{waits}source\t'{library}'",
+                     f"{waits}eval \"$(cat '{library}')\"", f"{waits}check=assert\n$check serving 8 || exit 1",
                      'check() {\n  if assert "$@"; then :; else f=1; fi\n}\ncheck serving 8\nexit $f'):
             status, tap, _ = self.run_script(text + "\n")
             self.assertEqual((status, [line[:6] for line in tap if "serving = 8" in line]), (1, ["not ok"]), text)
 
-        for last in f". '{library}'", f"sh '{other}'":
+        for last in f". '{library}'", f"sh '{other}'", f"exec sh '{other}'":
             status, tap, _ = self.run_script(f"if assert serving 8; then :; fi\n{last}\n")
             self.assertEqual((status, [line[:6] for line in tap if "serving = 8" in line][-1]), (1, "not ok"), last)
 

@@ -8,11 +8,11 @@ static const struct {
     const char *script;
     struct assertion_places places;
 } rows[] = {
-    {"if assert serving 9; then :; fi", {.same_condition = true}},
-    {"  elif ! pseudo-cluster assert serving 9 2>/dev/null\nthen", {.same_condition = true}},
-    {"until running && assert serving \"$n\"; do :; done", {.similar_condition = true}},
-    {"while\tout=$(assert serving 9); do :; done", {.same_condition = true}},
-    {"if assert serving 9; then :; fi\nassert serving 9 # again", {.same_condition = true, .elsewhere = true}},
+    {"if assert serving 9; then :; fi", {.condition = true}},
+    {"  elif ! pseudo-cluster assert serving 9 2>/dev/null\nthen", {.condition = true, .same_program = true}},
+    {"until running && assert serving \"$n\"; do :; done", {.condition = true}},
+    {"while\tout=$(assert serving 9); do :; done", {.condition = true}},
+    {"if assert serving 9; then :; fi\nassert serving 9 # again", {.condition = true, .elsewhere = true}},
     {"assert serving 9\nfalse || true\n", {.elsewhere = true}},
     {"if true; then assert serving 9; fi", {.elsewhere = true}},
     {"while true;do assert serving 9; done", {.elsewhere = true}},
@@ -25,6 +25,11 @@ static const struct {
     {"alias check='pseudo-cluster assert'", {.elsewhere = true}},
     {"if assert serving 90; then assert running 9; assert serving 9 more; fi", {}},
     {"# assert serving 9\nreassert serving 9\nassert_all serving 9\n", {}},
+    {"if pseudo-cluster assert serving $n; then :; fi", {.condition = true}},
+    {"check=assert", {.elsewhere = true}},
+    {"check=${CHECK:-assert}", {.elsewhere = true}},
+    {"eval \"$line\"", {.elsewhere = true}},
+    {"# eval\n./evaluate", {}},
     {"", {}},
 };
 
@@ -33,8 +38,8 @@ CASE("assertion_places", NULL, NULL)
 TEST_LOOP(each_row, 0, sizeof rows / sizeof *rows)
 {
     struct assertion_places found = assertion_places_find(rows[_i].script, "serving 9 ");
-    ck_assert_int_eq(found.same_condition, rows[_i].places.same_condition);
-    ck_assert_int_eq(found.similar_condition, rows[_i].places.similar_condition);
+    ck_assert_int_eq(found.condition, rows[_i].places.condition);
+    ck_assert_int_eq(found.same_program, rows[_i].places.same_program);
     ck_assert_int_eq(found.elsewhere, rows[_i].places.elsewhere);
 }
 
