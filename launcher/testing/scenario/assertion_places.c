@@ -4,8 +4,8 @@
 #include <ctype.h>
 #include <string.h>
 
-#define BLANKS " \t"
-#define ASSERT "assert"
+#define BLANKS  " \t"
+#define ASSERT  "assert"
 #define PROGRAM "pseudo-cluster"
 
 static bool is_literal(char c)

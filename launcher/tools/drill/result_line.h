@@ -26,7 +26,7 @@ struct trial_record {
     /* After further sessions (further_sessions.h). */
     const struct routine_difference *surplus; /* of the first strike, if a repetition has failed in another way */
     bool has_leak;
-    int leaker; /* with has_leak: the instance, or 0 if it is unknown */
+    int leaker;                 /* with has_leak: the instance, or 0 if it is unknown */
     bool has_changing_sessions; /* with has_leak: their number has prevented a repetition */
 };
 
