@@ -131,20 +131,21 @@ export async function lastLineOf(answer) {
 }
 
 const readings = new Set(); // those in progress
+const keepAll = () => true;
 
 /** Runs a command that reads files and returns its lines of JSON for which keep() returns true, at most `most`. Rejects
- * with its error message. Runs it again if a later call for the same command has ended first, so no result replaces a newer one.
+ * with its error message. If a later call with the same arguments has ended first, returns its result, which is newer.
  * @returns {Promise<any[]>} */
-export async function read(of, more = {}, { most = Infinity, keep = () => true } = {}) {
-  const reading = { query: new URLSearchParams({ of, ...more }).toString(), isOvertaken: false };
-  const earlier = [...readings].filter(({ query }) => query === reading.query);
+export async function read(of, more = {}, { most = Infinity, keep = keepAll } = {}) {
+  const query = new URLSearchParams({ of, ...more }).toString();
+  const earlier = [...readings].filter((one) => one.query === query && one.most === most && one.keep === keep);
+  const reading = { query, most, keep, lines: readLines(query, most, keep) };
   readings.add(reading);
-  const lines = readLines(reading.query, most, keep);
-  await Promise.allSettled([lines]);
+  await Promise.allSettled([reading.lines]);
 
   readings.delete(reading);
-  for (const one of earlier) one.isOvertaken = true;
-  return reading.isOvertaken ? read(of, more, { most, keep }) : lines;
+  for (const one of earlier) one.lines = reading.lines;
+  return [...(await reading.lines)];
 }
 
 async function readLines(query, most, keep) {
