@@ -18,11 +18,14 @@ static const char *after_literals(const char *p, const char *words)
 {
     for (;;) {
         p += strspn(p, BLANKS);
-        size_t n = 0;
-        while (is_literal(p[n])) n++;
-        if (n == 0 || !strchr(BLANKS "\n;&|)", p[n])) return words;
-        if (strncmp(p, words, n) != 0 || words[n] != ' ') return nullptr;
-        p += n;
+        const char *quote = *p == '\'' || *p == '"' ? p : nullptr, *word = quote ? p + 1 : p;
+        size_t n = quote ? strcspn(word, "'\"$`\\\n") : 0;
+        while (!quote && is_literal(word[n])) n++;
+        if (n == 0 || (quote && word[n] != *quote)) return words;
+
+        p = word + n + (quote != nullptr);
+        if (!strchr(BLANKS "\n;&|)", *p)) return words;
+        if (strncmp(word, words, n) != 0 || words[n] != ' ') return nullptr;
         words += n + 1;
     }
 }
@@ -38,9 +41,13 @@ static bool begins_with_one_of(const char *p, const char *const *keywords)
 /* first: the first word of the line that contains `at`. */
 static bool is_in_condition(const char *first, const char *at)
 {
-    static const char *const openers[] = {"if", "elif", "while", "until", nullptr};
+    static const char *const branches[] = {"if", "elif", nullptr};
+    static const char *const loops[] = {"while", "until", nullptr};
     static const char *const closers[] = {"then", "do", nullptr};
-    if (!begins_with_one_of(first, openers)) return false;
+
+    /* `if ! assert` handles a failure, as `assert ||` does. */
+    bool is_branch = begins_with_one_of(first, branches) && !memchr(first, '!', (size_t)(at - first));
+    if (!is_branch && !begins_with_one_of(first, loops)) return false;
     for (const char *p = first + 1; p < at; p++)
         if (!is_literal(p[-1]) && begins_with_one_of(p, closers)) return false;
     return true;
@@ -57,7 +64,7 @@ static bool follows_program(const char *first, const char *at)
 /* A word can also begin as the value of a variable, as in check=assert or ${CHECK:-assert}. */
 static bool begins_word(const char *first, const char *at)
 {
-    return at == first || !is_literal(at[-1]) || strchr("=-", at[-1]);
+    return at == first || !is_literal(at[-1]) || strchr("=-+", at[-1]);
 }
 
 /* first: the first word of a line that is no comment. */

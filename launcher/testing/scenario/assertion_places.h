@@ -4,7 +4,7 @@
 #define LAUNCHER_ASSERTION_PLACES_H
 
 /* A condition stands on the line of `if`, `elif`, `while` or `until`, before `then` or `do`, and its first argument is
- * literal. */
+ * literal. An assertion after `if !` is no condition. */
 struct assertion_places {
     bool condition;    /* a condition has these arguments, up to its first one that is not literal */
     bool same_program; /* a condition has exactly these arguments, and follows the word `pseudo-cluster` */

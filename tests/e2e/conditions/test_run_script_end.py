@@ -109,6 +109,7 @@ class End(Case):
         for text in (f"{waits}sh '{other}'", f"{waits}. '{library}'", f"{waits}(\nassert serving 8\n) || exit 1",
                      f"{waits}case x in x). '{library}';; esac", f"{waits}source\t'{library}'",
                      f"{waits}eval \"$(cat '{library}')\"", f"{waits}check=assert\n$check serving 8 || exit 1",
+                     "if ! assert serving 8; then\n  exit 1\nfi", f"until assert serving '>' 0; do :; done\n$(head -c 16 '{library}')",
                      'check() {\n  if assert "$@"; then :; else f=1; fi\n}\ncheck serving 8\nexit $f'):
             status, tap, _ = self.run_script(text + "\n")
             self.assertEqual((status, [line[:6] for line in tap if "serving = 8" in line]), (1, ["not ok"]), text)

@@ -9,7 +9,7 @@ static const struct {
     struct assertion_places places;
 } rows[] = {
     {"if assert serving 9; then :; fi", {.condition = true}},
-    {"  elif ! pseudo-cluster assert serving 9 2>/dev/null\nthen", {.condition = true, .same_program = true}},
+    {"  elif pseudo-cluster assert serving 9 2>/dev/null\nthen", {.condition = true, .same_program = true}},
     {"until running && assert serving \"$n\"; do :; done", {.condition = true}},
     {"while\tout=$(assert serving 9); do :; done", {.condition = true}},
     {"if assert serving 9; then :; fi\nassert serving 9 # again", {.condition = true, .elsewhere = true}},
@@ -26,6 +26,14 @@ static const struct {
     {"if assert serving 90; then assert running 9; assert serving 9 more; fi", {}},
     {"# assert serving 9\nreassert serving 9\nassert_all serving 9\n", {}},
     {"if pseudo-cluster assert serving $n; then :; fi", {.condition = true}},
+    {"while ! assert serving 9; do :; done", {.condition = true}},
+    {"if ! assert serving 9; then exit 1; fi", {.elsewhere = true}},
+    {"elif ! pseudo-cluster assert serving 9", {.elsewhere = true}},
+    {"if pseudo-cluster assert 'serving' \"9\"; then :; fi", {.condition = true, .same_program = true}},
+    {"until assert serving '>' 0; do :; done", {}},
+    {"until assert serving '9'$n; do :; done", {.condition = true}},
+    {"until assert serving '9", {.condition = true}},
+    {"${X:+assert} serving 9", {.elsewhere = true}},
     {"check=assert", {.elsewhere = true}},
     {"check=${CHECK:-assert}", {.elsewhere = true}},
     {"eval \"$line\"", {.elsewhere = true}},
