@@ -6,6 +6,8 @@
 #include <string.h>
 
 #include "base/xalloc.h"
+#include "launcher/cluster/members/usage.h"
+#include "launcher/testing/workload/traffic_options.h"
 #include "os/files/file.h"
 #include "wire/proto.h"
 
@@ -65,10 +67,22 @@ static int frames_by_time(const void *pa, const void *pb)
     return (place_a > place_b) - (place_a < place_b);
 }
 
-void run_record_read(struct run_record *r, const char *folder, const char *traffic_root)
+/* The paths do not identify a session before its first request, and some systems do not report its process. */
+static void note_sessions_of_traffic(struct run_record *r, const char *folder, pid_t traffic)
+{
+    struct request_counts counts;
+    request_counts_read_clients(&counts, folder);
+    usage_each(process, &counts.processes)
+        if (process->number == traffic) map_put(&r->sessions, (uint64_t)process->session, &of_traffic);
+    request_counts_free(&counts);
+}
+
+void run_record_read(struct run_record *r, const char *folder, pid_t traffic)
 {
     enum { IDS = 256 };
-    *r = (struct run_record){.files = xcalloc(IDS, sizeof *r->files), .has_traffic = traffic_root != NULL};
+    *r = (struct run_record){.files = xcalloc(IDS, sizeof *r->files), .has_traffic = traffic != 0};
+    char *traffic_root = traffic ? xasprintf(TRAFFIC_ROOT, (long)traffic) : NULL;
+    if (traffic) note_sessions_of_traffic(r, folder, traffic);
     for (int id = 0; id < IDS; id++) {
         char *path = xasprintf("%s/run/requests.%d", folder, id);
         struct bytes *file = &r->files[r->n_files];
@@ -77,6 +91,7 @@ void run_record_read(struct run_record *r, const char *folder, const char *traff
         if (file->data) r->n_files++;
         if (file->len > 0) add_frames(r, bytes_slice(file), id, traffic_root);
     }
+    free(traffic_root);
     if (r->n > 0) qsort(r->frames, r->n, sizeof *r->frames, frames_by_time);
 }
 
@@ -90,7 +105,8 @@ void run_record_free(struct run_record *r)
 
 bool run_record_is_of_test(const struct run_record *r, int64_t session)
 {
-    return r->n == 0 || map_get(&r->sessions, (uint64_t)session) == &of_test;
+    const void *owner = map_get(&r->sessions, (uint64_t)session);
+    return owner ? owner == &of_test : r->n == 0;
 }
 
 /* --- the requests around a fault --- */

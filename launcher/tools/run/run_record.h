@@ -3,6 +3,8 @@
 #ifndef LAUNCHER_RUN_RECORD_H
 #define LAUNCHER_RUN_RECORD_H
 
+#include <sys/types.h>
+
 #include "base/map.h"
 #include "launcher/history/incidents/incident_verdict.h"
 #include "launcher/history/requests/request_log.h"
@@ -16,12 +18,12 @@ struct run_record {
     bool has_traffic;    /* the clients of `traffic` have run beside the test */
 };
 
-/* Reads the records in the folder of a cluster. Servers of Apache ZooKeeper write none. traffic_root: the znode of
- * clients that are not part of the test, or NULL. */
-void run_record_read(struct run_record *r, const char *folder, const char *traffic_root);
+/* Reads the records in the folder of a cluster. Servers of Apache ZooKeeper write none. traffic: the process of
+ * clients that are not part of the test, or 0. */
+void run_record_read(struct run_record *r, const char *folder, pid_t traffic);
 void run_record_free(struct run_record *r);
 
-/* Returns true if the session belongs to the test, or if there is no record. */
+/* Returns true if the session belongs to the test, or if there is no record and it does not belong to `traffic`. */
 bool run_record_is_of_test(const struct run_record *r, int64_t session);
 
 /* The requests of one client around a fault. */

@@ -18,7 +18,6 @@
 #include "launcher/terminal/talk.h"
 #include "launcher/terminal/wrap.h"
 #include "launcher/testing/services/service_handover.h"
-#include "launcher/testing/workload/traffic_options.h"
 #include "launcher/tools/run/run_verdict.h"
 #include "os/clock.h"
 #include "os/files/file.h"
@@ -146,12 +145,10 @@ static void print_weak_guarantees(const struct events_log *log)
 static json_t *find_verdict(const struct reporting *r, int64_t *expired)
 {
     bool has_traffic = r->outcome->test->command && r->options->traffic;
-    char *traffic_root = has_traffic ? xasprintf(TRAFFIC_ROOT, (long)r->options->traffic) : NULL;
     struct run_record requests;
-    run_record_read(&requests, r->folder, traffic_root);
+    run_record_read(&requests, r->folder, has_traffic ? r->options->traffic : 0);
     json_t *verdict = run_verdict(r->outcome, &r->log, &requests, expired);
     run_record_free(&requests);
-    free(traffic_root);
     return verdict;
 }
 

@@ -3,6 +3,7 @@ import os
 import sys
 
 import harness
+import needs
 import browser
 import report_program
 from ensemble import DEADLINE, program
@@ -116,11 +117,19 @@ class Verdicts(browser.Browser):
         self.assertIn("step sync-sent", seen["incidents"])
         self.assertNotIn("history-stored", seen["incidents"])
 
-    def test_the_report_of_run_excludes_the_clients_of_traffic(self) -> None:
+    def assert_excludes_traffic(self, load: str, *command: str) -> None:
         path = os.path.join(self.folder, "report.html")
-        self.ok(None, "run", "--traffic", "rate=200", "--report", path, "--", program("pseudo-cluster"), "kill", "leader")
+        self.ok(None, "run", "--traffic", load, "--report", path, "--", *command)
         self.address = "file://" + path
         self.check_recorded("run-with-traffic", [line for line in self.see("verdictText")["lines"] if "SIGKILL" in line])
+
+    def test_the_report_of_run_excludes_the_clients_of_traffic(self) -> None:
+        self.assert_excludes_traffic("rate=200", program("pseudo-cluster"), "kill", "leader")
+
+    @needs.SOCK_DIAG.required
+    def test_it_excludes_them_before_their_first_request(self) -> None:
+        script = '"$0" wait sessions zoo1 ">" 0 && "$0" kill leader && "$0" wait clients'
+        self.assert_excludes_traffic("rate=1,sessions=50", "sh", "-c", script, program("pseudo-cluster"))
 
     def test_the_report_of_run_states_an_interrupted_write_once(self):
         program_text = "import os, subprocess, sys, kazoo.client as k; c = k.KazooClient(os.environ['ZOOKEEPER_CONNECT']); c.start(60)\n" \
