@@ -4,9 +4,8 @@
 #include <ctype.h>
 #include <string.h>
 
-#define BLANKS  " \t"
-#define ASSERT  "assert"
-#define PROGRAM "pseudo-cluster"
+#define BLANKS " \t"
+#define ASSERT "assert"
 
 static bool is_literal(char c)
 {
@@ -53,44 +52,27 @@ static bool is_in_condition(const char *first, const char *at)
     return true;
 }
 
-/* Returns true if the word of the program precedes `at`. */
-static bool follows_program(const char *first, const char *at)
-{
-    while (at > first && strchr(BLANKS, at[-1])) at--;
-    size_t n = strlen(PROGRAM);
-    return (size_t)(at - first) >= n && strncmp(at - n, PROGRAM, n) == 0;
-}
-
 /* A word can also begin as the value of a variable, as in check=assert or ${CHECK:-assert}. */
 static bool begins_word(const char *first, const char *at)
 {
     return at == first || !is_literal(at[-1]) || strchr("=-+", at[-1]);
 }
 
-/* first: the first word of a line that is no comment. */
-static void search_line(struct assertion_places *places, const char *first, const char *words)
+bool assertion_is_only_condition(const char *script, const char *words)
 {
     static const char *const evaluators[] = {"eval", nullptr};
     static const char *const verbs[] = {ASSERT, nullptr};
-    for (const char *at = first; *at && *at != '\n'; at++) {
-        if (!begins_word(first, at)) continue;
-        if (begins_with_one_of(at, evaluators)) places->elsewhere = true;
+    bool is_found = false;
+    for (const char *first = script; *(first += strspn(first, BLANKS "\n")); first += strcspn(first, "\n")) {
+        for (const char *at = first; *first != '#' && *at && *at != '\n'; at++) {
+            if (!begins_word(first, at)) continue;
+            if (begins_with_one_of(at, evaluators)) return false;
 
-        const char *rest = begins_with_one_of(at, verbs) ? after_literals(at + strlen(ASSERT), words) : nullptr;
-        if (!rest) continue;
-        if (rest == words || !is_in_condition(first, at)) {
-            places->elsewhere = true;
-        } else {
-            places->condition = true;
-            places->same_program |= !*rest && follows_program(first, at);
+            const char *rest = begins_with_one_of(at, verbs) ? after_literals(at + strlen(ASSERT), words) : nullptr;
+            if (!rest) continue;
+            if (*rest || !is_in_condition(first, at)) return false;
+            is_found = true;
         }
     }
-}
-
-struct assertion_places assertion_places_find(const char *script, const char *words)
-{
-    struct assertion_places places = {};
-    for (const char *first = script; *(first += strspn(first, BLANKS "\n")); first += strcspn(first, "\n"))
-        if (*first != '#') search_line(&places, first, words);
-    return places;
+    return is_found;
 }

@@ -27,8 +27,8 @@ void scenario_report(const char *name, bool passed, const char *is, const char *
     const char *path = getenv(REPORT_VARIABLE);
     int fd = path && *path ? open(path, O_WRONLY | O_APPEND | O_CLOEXEC) : -1;
     if (fd < 0) return;
-    json_t *line = OBJECT(scenario_check_object, (name, name), (passed, passed), (is, is), (t, clock_us()),
-                          (words, words), (parent, getppid()));
+    json_t *line =
+        OBJECT(scenario_check_object, (name, name), (passed, passed), (is, is), (t, clock_us()), (words, words));
     char *dumped = json_dumps(line, JSON_COMPACT), *text = xasprintf("%s\n", dumped);
     /* A single write(), because several assertions can run at the same time. */
     if (write(fd, text, strlen(text)) < 0)
@@ -82,30 +82,24 @@ static void take_mark(json_t *failed, const char *line, bool *has_result)
 }
 
 /* Returns true if a false assertion was only a condition. In any other case, it can be the cause of the script's
- * failure. The text says nothing about the assertions of another file or of a child program. */
-static bool was_condition(const json_t *one, const struct script *script, pid_t shell)
+ * failure. Only the script's function `assert` sets `handled`, so no child program is excused. */
+static bool was_condition(const json_t *one, const struct script *script)
 {
-    if (script_may_read_file(script)) return false;
-    struct assertion_places places =
-        assertion_places_find((const char *)script->text.data, FIELD(one, scenario_check_object, words));
-    if (places.elsewhere) return false;
-
-    bool is_of_function = FIELD_HAS(one, scenario_check_object, handled);
-    if (!is_of_function) return places.same_program && FIELD(one, scenario_check_object, parent) == shell;
-    return FIELD(one, scenario_check_object, handled) && places.condition;
+    return FIELD(one, scenario_check_object, handled) && !script_may_read_file(script) &&
+           assertion_is_only_condition((const char *)script->text.data, FIELD(one, scenario_check_object, words));
 }
 
-static void judge(json_t *all, pid_t shell, const struct script *failed_script)
+static void judge(json_t *all, const struct script *failed_script)
 {
     for (size_t i = 0; i < json_array_size(all); i++) {
         json_t *one = json_array_get(all, i);
         if (!FIELD(one, scenario_check_object, passed))
-            FIELD_SET(one, scenario_check_object, handled, !failed_script || was_condition(one, failed_script, shell));
+            FIELD_SET(one, scenario_check_object, handled, !failed_script || was_condition(one, failed_script));
         json_object_del(one, "words");
     }
 }
 
-json_t *scenario_read(const char *folder, pid_t shell, const struct script *failed_script)
+json_t *scenario_read(const char *folder, const struct script *failed_script)
 {
     char *path = report_path(folder), *line = NULL;
     size_t room = 0;
@@ -122,7 +116,7 @@ json_t *scenario_read(const char *folder, pid_t shell, const struct script *fail
         }
         json_decref(test);
     }
-    judge(all, shell, failed_script);
+    judge(all, failed_script);
 
     if (f) fclose(f);
     free(line);

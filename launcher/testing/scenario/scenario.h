@@ -43,13 +43,11 @@ struct scenario_check_object {
     const char *is;
     int64_t t;
     const char *words; /* they can be secret, so scenario_read() removes them */
-    int64_t parent;    /* the pid of the process that has started `assert` */
     bool handled;      /* it has failed, and the script has tested that result, as in `if assert ...` */
 };
 
-/* Returns the results as a new array of struct scenario_check_object. shell: the pid that the script had.
- * failed_script: NULL if it has succeeded. */
-json_t *scenario_read(const char *folder, pid_t shell, const struct script *failed_script);
+/* Returns the results as a new array of struct scenario_check_object. failed_script: NULL if it has succeeded. */
+json_t *scenario_read(const char *folder, const struct script *failed_script);
 /* Returns true if an element of that array has failed, and the script has not tested that. It accepts NULL. */
 bool scenario_is_unhandled(const json_t *assertion);
 

@@ -99,7 +99,6 @@ static struct run_process {
     struct bytes output;     /* with --report, its last output */
 } command, scenario, traffic;
 
-static pid_t shell;                  /* the pid that the scenario had */
 static struct script_end script_end; /* empty unless the shell has failed */
 
 static struct sandbox sandbox;
@@ -190,7 +189,7 @@ static void start_scenario(const struct run_request *w, const char *folder)
     pid_t pid = scenario_start(&w->script, folder, (pid_t)command.pid, scenario.capture, &why);
     if (scenario.capture) capture_begin(scenario.capture, pid);
     if (pid < 0) scenario.exit = talk_fail(EXIT_FAILED, why);
-    scenario.pid = shell = pid > 0 ? pid : 0;
+    scenario.pid = pid > 0 ? pid : 0;
 }
 
 static void await_jobs(void)
@@ -284,7 +283,7 @@ static const char *other_engine(const struct run_request *w, const struct cluste
 static int report(const struct run_request *w, struct cluster_handle *ensemble)
 {
     const struct script *failed_script = scenario.exit ? &w->script : NULL;
-    json_t *assertions = w->scenario ? scenario_read(ensemble->cluster.dir, shell, failed_script) : NULL;
+    json_t *assertions = w->scenario ? scenario_read(ensemble->cluster.dir, failed_script) : NULL;
     bool ends_with_assertion =
         scenario_is_unhandled(json_array_get(assertions, json_array_size(assertions) - 1)) && script_end.has_assertion;
     char *skipped = w->scenario && !scenario.exit ? script_skip_reason(ensemble->cluster.dir) : NULL;

@@ -68,8 +68,6 @@ class End(Case):
     def test_a_handled_assertion_is_not_the_cause(self) -> None:
         self.assert_ends(self.HANDLED + "false\n", "1 (line 3: false)")
         self.assert_ends(self.HANDLED + "(exit 3) || exit\n", "3 (line 3: exit)")
-        by_its_program = self.HANDLED.replace("assert", "pseudo-cluster assert")
-        self.assert_ends(by_its_program + "false\n", "1 (line 3: false)")
 
     def test_a_command_that_has_not_failed_is_not_named(self) -> None:
         ends = {"true; false": "1 (line 3: false)", "set -o pipefail; false | true": "1 (line 3)", "f() { return 3; }; f": "3 (line 3)"}
@@ -118,9 +116,14 @@ class End(Case):
             status, tap, _ = self.run_script(f"if assert serving 8; then :; fi\n{last}\n")
             self.assertEqual((status, [line[:6] for line in tap if "serving = 8" in line][-1]), (1, "not ok"), last)
 
-    def test_a_condition_with_a_variable_is_not_the_cause(self) -> None:
-        condition = self.HANDLED.replace("9", '"$n"')
-        self.assert_ends(f"n=9\n{condition}assert running 1\nfalse\n", "1 (line 5: false)")
+    def test_only_a_literal_condition_of_the_function_is_skipped(self) -> None:
+        child, table = pathlib.Path(self.folder, "child.sh"), pathlib.Path(self.folder, "table")
+        child.write_text("exec pseudo-cluster assert serving 8\n")
+        table.write_text("assert serving 8\n")
+        for text in (f"if pseudo-cluster assert serving 8; then :; fi\nsh '{child}'",
+                     f"n=1\nuntil assert serving $n; do :; done\nread -r line <'{table}'\n$line || exit 1"):
+            status, tap, _ = self.run_script(text + "\n")
+            self.assertEqual((status, [line[:6] for line in tap if "serving = 8" in line][-1]), (1, "not ok"), text)
 
     def assert_no_secret(self, text: str, first: str) -> None:
         page, junit = pathlib.Path(self.folder, "report.html"), pathlib.Path(self.folder, "report.xml")
