@@ -60,13 +60,14 @@ static bool begins_word(const char *first, const char *at)
 
 bool assertion_is_only_condition(const char *script, const char *words)
 {
-    static const char *const evaluators[] = {"eval", nullptr};
+    /* `eval` can run any assertion, and `exit` can be the reaction to a condition. */
+    static const char *const obstacles[] = {"eval", "exit", nullptr};
     static const char *const verbs[] = {ASSERT, nullptr};
     bool is_found = false;
     for (const char *first = script; *(first += strspn(first, BLANKS "\n")); first += strcspn(first, "\n")) {
         for (const char *at = first; *first != '#' && *at && *at != '\n'; at++) {
             if (!begins_word(first, at)) continue;
-            if (begins_with_one_of(at, evaluators)) return false;
+            if (begins_with_one_of(at, obstacles)) return false;
 
             const char *rest = begins_with_one_of(at, verbs) ? after_literals(at + strlen(ASSERT), words) : nullptr;
             if (!rest) continue;

@@ -67,7 +67,12 @@ class End(Case):
 
     def test_a_handled_assertion_is_not_the_cause(self) -> None:
         self.assert_ends(self.HANDLED + "false\n", "1 (line 3: false)")
-        self.assert_ends(self.HANDLED + "(exit 3) || exit\n", "3 (line 3: exit)")
+
+    def test_an_exit_is_named(self) -> None:
+        status, tap, err = self.run_script(self.HANDLED + "(exit 3) || exit\n")
+        self.assertEqual(status, 1)
+        self.assertIn('message: "exit code 3 (line 3: exit)"', tap)
+        self.assertIn("exit code 3 (line 3: exit)", " ".join(err.split()))
 
     def test_a_command_that_has_not_failed_is_not_named(self) -> None:
         ends = {"true; false": "1 (line 3: false)", "set -o pipefail; false | true": "1 (line 3)", "f() { return 3; }; f": "3 (line 3)"}
@@ -106,8 +111,8 @@ class End(Case):
         waits = "n=1\nuntil assert serving $n; do :; done\n"
         for text in (f"{waits}sh '{other}'", f"{waits}. '{library}'", f"{waits}(\nassert serving 8\n) || exit 1",
                      f"{waits}case x in x). '{library}';; esac", f"{waits}source\t'{library}'",
-                     f"{waits}eval \"$(cat '{library}')\"", f"{waits}check=assert\n$check serving 8 || exit 1",
-                     "if ! assert serving 8; then\n  exit 1\nfi", f"until assert serving '>' 0; do :; done\n$(head -c 16 '{library}')",
+                     f"{waits}eval \"$(cat '{library}')\"", f"{waits}check=assert\n$check serving 8 || false",
+                     "if ! assert serving 8; then\n  false\nfi", f"until assert serving '>' 0; do :; done\n$(head -c 16 '{library}')",
                      'check() {\n  if assert "$@"; then :; else f=1; fi\n}\ncheck serving 8\nexit $f'):
             status, tap, _ = self.run_script(text + "\n")
             self.assertEqual((status, [line[:6] for line in tap if "serving = 8" in line]), (1, ["not ok"]), text)
@@ -121,9 +126,14 @@ class End(Case):
         child.write_text("exec pseudo-cluster assert serving 8\n")
         table.write_text("assert serving 8\n")
         for text in (f"if pseudo-cluster assert serving 8; then :; fi\nsh '{child}'",
-                     f"n=1\nuntil assert serving $n; do :; done\nread -r line <'{table}'\n$line || exit 1"):
+                     f"n=1\nuntil assert serving $n; do :; done\nread -r line <'{table}'\n$line || false"):
             status, tap, _ = self.run_script(text + "\n")
             self.assertEqual((status, [line[:6] for line in tap if "serving = 8" in line][-1]), (1, "not ok"), text)
+
+    def test_a_condition_that_can_lead_to_an_exit_is_a_failure(self) -> None:
+        for text in ("if assert serving 8; then :; else exit 1; fi", "until assert serving 8; do\n  exit 1\ndone"):
+            status, tap, _ = self.run_script(text + "\n")
+            self.assertEqual((status, tap[0]), (1, "not ok 1 - serving = 8"), text)
 
     def assert_no_secret(self, text: str, first: str) -> None:
         page, junit = pathlib.Path(self.folder, "report.html"), pathlib.Path(self.folder, "report.xml")
@@ -184,7 +194,7 @@ class End(Case):
             self.assertEqual((status, results), (1, ["not ok 1", "ok 2", "not ok 3"]), first)
 
     def test_only_the_last_assertion_fails(self) -> None:
-        for last in ("assert serving 8", "assert serving 8 || exit 1", "pseudo-cluster assert serving 8",
+        for last in ("assert serving 8", "assert serving 8 || false", "pseudo-cluster assert serving 8",
                      "sh -ec 'pseudo-cluster \"$0\"ert serving 8' ass"):
             status, tap, _ = self.run_script(f"{self.HANDLED}{last}\n")
             self.assertEqual((status, " # SKIP " in tap[0], tap[1]), (1, True, "not ok 2 - serving = 8"), last)

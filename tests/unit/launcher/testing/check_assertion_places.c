@@ -31,7 +31,7 @@ static const struct {
     {CONDITION "# assert serving 9\nreassert serving 9\nassert_all serving 9\n", true},
     {"if pseudo-cluster assert serving $n; then :; fi", false},
     {"while ! assert serving 9; do :; done", true},
-    {CONDITION "if ! assert serving 9; then exit 1; fi", false},
+    {CONDITION "if ! assert serving 9; then false; fi", false},
     {CONDITION "elif ! pseudo-cluster assert serving 9", false},
     {"if pseudo-cluster assert 'serving' \"9\"; then :; fi", true},
     {"until assert serving '>' 0; do :; done", false},
