@@ -27,7 +27,7 @@ struct scenario_test {
 };
 
 /* Adds a test to the file in $PSEUDO_CLUSTER_REPORT; does nothing if this variable is not set. Called by `assert`.
- * words: its arguments, for assertion_places_find(). */
+ * words: its arguments, for assertion_is_only_condition(). */
 void scenario_report(const char *name, bool passed, const char *is, const char *words);
 
 /* Writes the files that the script needs to the folder, and starts the script. pid_of_command: for the function
