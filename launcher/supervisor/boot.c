@@ -85,7 +85,8 @@ static int launch(const struct boot *b, struct control *control, json_t **end)
                                          .ephemeral = b->ephemeral,
                                          .foreground = b->foreground,
                                          .no_start = b->no_start,
-                                         .timeout_ms = b->timeout_ms};
+                                         .timeout_ms = b->timeout_ms,
+                                         .on_launch = b->on_launch};
     if (!b->timeout_ms && b->cluster->apaches) options.timeout_ms = APACHE_START_MS;
     int fd = supervisor_launch(&options, &why);
     free(zkserver);

@@ -12,6 +12,7 @@ struct boot {
     long timeout_ms;
     const char *engine; /* value of --engine; NULL: zkserver, or the engine of a running cluster */
     bool no_start;      /* only the supervisor starts, and the servers stay down */
+    void (*on_launch)(pid_t supervisor); /* as in struct supervisor_options */
 };
 
 /* Decides the engines and the number of servers. Returns 0, or an exit code after printing the error. */

@@ -57,8 +57,12 @@ int cluster_handle_start(struct cluster_handle *e, const struct globals *g, cons
     }
     e->cluster.tick_ms = o->tick_ms;
     e->cluster.topology = o->topology;
-    const struct boot boot = {
-        .cluster = &e->cluster, .n = o->n, .ephemeral = true, .engine = o->engine, .timeout_ms = o->timeout_ms};
+    const struct boot boot = {.cluster = &e->cluster,
+                              .n = o->n,
+                              .ephemeral = true,
+                              .engine = o->engine,
+                              .timeout_ms = o->timeout_ms,
+                              .on_launch = o->on_launch};
     if (boot_cluster(&boot, &e->control, &end) != 0) {
         remove_tree(e->cluster.dir);
         if (e->owner_fd >= 0) close(e->owner_fd);

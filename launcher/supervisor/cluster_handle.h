@@ -34,6 +34,8 @@ struct cluster_handle_options {
     long timeout_ms;          /* of the start; 0: the default */
     const char *timeout_option; /* the option that sets it, which the message about a timeout names; or NULL */
     const char *default_tmp;  /* the folder to use if TMPDIR is not set; NULL: /tmp */
+    /* Called with the pid of the supervisor, before SIGINT, SIGTERM or SIGHUP can end this process; or NULL. */
+    void (*on_launch)(pid_t supervisor);
 };
 
 /* Starts a temporary ensemble on free ports, in a new folder in $TMPDIR. It ends with this process at the latest.

@@ -2,6 +2,8 @@
 #ifndef LAUNCHER_LAUNCH_H
 #define LAUNCHER_LAUNCH_H
 
+#include <sys/types.h>
+
 #include "launcher/cluster/cluster.h"
 
 /* Arguments of supervisor_launch(). All pointers are borrowed. */
@@ -13,6 +15,7 @@ struct supervisor_options {
     bool foreground; /* after a successful boot, it exits when the command that started it exits */
     bool no_start;   /* the boot starts no server */
     long timeout_ms; /* of the first boot */
+    void (*on_launch)(pid_t supervisor); /* called as soon as its process exists; or NULL */
 };
 
 /* Starts a supervisor, which boots the servers. Returns the connection on which it answers `up`; -1 with *why. */

@@ -243,6 +243,12 @@ static bool has_helpers(struct worker_pool *p)
     return json_array_size(p->helpers) > 0;
 }
 
+static void signal_workers(const struct worker_pool *p, int number)
+{
+    for (size_t i = 0; i < p->n; i++)
+        if (p->all[i].pid) kill(p->all[i].pid, number);
+}
+
 bool worker_pool_serve(struct worker_pool *p)
 {
     if (p->n_running == 0) return false;
@@ -251,7 +257,7 @@ bool worker_pool_serve(struct worker_pool *p)
     const size_t n = p->n;
     for (size_t i = 0; i < n; i++) fds[i] = (struct pollfd){p->all[i].pid ? p->all[i].fd : -1, POLLIN, 0};
     poll(fds, (nfds_t)n, POLL_MS);
-    if (*interrupts > 1) worker_pool_kill(p);
+    if (*interrupts > 1) signal_workers(p, SIGKILL);
 
     for (size_t i = 0; i < n; i++) {
         for (char *text; fds[i].revents && (text = worker_line(&p->all[i], 0)); free(text)) take_line(p, i, text);
@@ -263,10 +269,9 @@ bool worker_pool_serve(struct worker_pool *p)
     return true;
 }
 
-void worker_pool_kill(const struct worker_pool *p)
+void worker_pool_abort(const struct worker_pool *p)
 {
-    for (size_t i = 0; i < p->n; i++)
-        if (p->all[i].pid) kill(p->all[i].pid, SIGKILL);
+    signal_workers(p, SIGHUP);
 }
 
 void worker_pool_end(struct worker_pool *p)

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "base/text/typed.h"
 #include "base/xalloc.h"
@@ -103,6 +104,7 @@ static void show_progress(const struct lanes *lanes)
 
 static void run_lane(void *options)
 {
+    signal(SIGHUP, SIG_DFL); /* for worker_pool_abort(), also under nohup */
     lane_run(options, &live_driver);
 }
 
@@ -130,14 +132,19 @@ void lanes_run(struct drill_options *options, struct drill_output *output)
         if (lanes.has_plan) add_lanes(&lanes, output->n);
         if (*interrupts)
             drill_output_stop(output, EXIT_INTERRUPTED, "interrupted; the remaining faults were not tried");
-        if (output->problem) worker_pool_kill(&lanes.pool);
+        if (output->problem) worker_pool_abort(&lanes.pool);
         show_progress(&lanes);
     } while (worker_pool_serve(&lanes.pool));
 
     worker_pool_end(&lanes.pool);
     progress_hide();
     interrupts_release();
-    for (size_t i = 0; i < json_array_size(lanes.kept); i++)
-        drill_output_name_folder(output, json_string_value(json_array_get(lanes.kept, i)));
+
+    /* A lane can end before its supervisor knows that the folder stays, and a repeated trial deletes its first folder.
+     */
+    for (size_t i = 0; i < json_array_size(lanes.kept); i++) {
+        const char *folder = json_string_value(json_array_get(lanes.kept, i));
+        if (access(folder, F_OK) == 0) drill_output_name_folder(output, folder);
+    }
     json_decref(lanes.kept);
 }

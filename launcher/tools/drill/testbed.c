@@ -336,6 +336,7 @@ static bool start_instances(struct testbed *t)
 static bool start_ensemble(struct testbed *t)
 {
     testbed_report_step(t, "starting an ensemble");
+    t->options->ensemble.on_launch = worker_report_helper;
     if (cluster_handle_start(&t->owner, t->options->globals, &t->options->ensemble) != 0)
         return testbed_fail(t, EXIT_NO_ENSEMBLE, xstrdup(""));
 
@@ -343,10 +344,6 @@ static bool start_ensemble(struct testbed *t)
     t->is_open = true;
     t->globals = (struct globals){.dir = t->owner.cluster.dir};
     if (cluster_handle_locate(&t->ensemble, &t->globals) != 0) return testbed_fail(t, EXIT_NO_ENSEMBLE, xstrdup(""));
-
-    json_t *status = cluster_handle_status(&t->ensemble);
-    worker_report_helper((pid_t)cluster_status_in(status).supervisor);
-    json_decref(status);
     return true;
 }
 

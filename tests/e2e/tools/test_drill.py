@@ -4,6 +4,7 @@ import os
 import pathlib
 import re
 import shlex
+import shutil
 import signal
 import subprocess
 import sys
@@ -22,6 +23,7 @@ from transcript_player import TOP
 FAULTS = ["leader-dies", "session-expired", "quick-restart", "rolling-restart", "reply-lost", "server-down", "outage", "cut-off", "frozen", "start-in-outage"]
 LATER_FAULTS = ["request-lost", "second-outage", "znode-changes", "read-lost"]
 CONFIG = ["--setup", "pseudo-cluster cli create /config 1"]
+REPETITIONS = 10
 STATUS = "pseudo-cluster --json status >status.json; cp $PSEUDO_CLUSTER_DIR/confs/zoo1.cfg .; false"
 
 
@@ -140,8 +142,32 @@ class CommandLine(Case):
         self.assertEqual(pathlib.Path(self.folder, "ran").read_text(), "the tool\n")
 
     def test_keep_names_each_folder(self) -> None:
-        error = self.drill("-j", "3", "--keep", "--", "false", code=4)["end"]["error"]
-        self.assertEqual({folder.name in error for folder in self.folders()}, {True})
+        # The first failure ends the other lanes at any point of their work.
+        for _ in range(REPETITIONS):
+            error = self.drill("-j", "8", "--keep", "--", "false", code=4)["end"]["error"]
+            folders = self.folders()
+            self.assertNotEqual(folders, [])
+            self.assertEqual({folder.name for folder in folders}, set(re.findall(r"was kept: .*/(.*)", error)))
+            for folder in folders:
+                shutil.rmtree(folder)
+
+    def test_ctrl_c_during_the_start_leaves_no_folder(self) -> None:
+        for _ in range(REPETITIONS):
+            drill = subprocess.Popen([program("pseudo-cluster"), "drill", "-j", "8", "--", "tail", "-f", "/dev/null"],
+                                     cwd=self.folder, env=self.env, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
+                                     preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL))
+            self.addCleanup(drill.kill)
+            wait_for("the first folder", self.folders)
+            drill.send_signal(signal.SIGINT)
+            self.assertEqual(drill.wait(self.limit), 130)
+            self.assertEqual(self.folders(), [])
+
+    def test_a_failure_ends_the_other_lanes_under_nohup(self) -> None:
+        # Only one service fails, and the others never become ready.
+        script = "mkdir first && exit 1; exec tail -f /dev/null"
+        drill = subprocess.run(["nohup", program("pseudo-cluster"), "drill", "-j", "2", "--timeout", "1h", "--", "sh", "-c", script],
+                               cwd=self.folder, env=self.env, capture_output=True, timeout=self.limit, check=False)
+        self.assertEqual((drill.returncode, self.folders()), (4, []))
 
     def test_ctrl_c_leaves_no_process_and_no_folder(self) -> None:
         self.interrupt(signal.SIGINT)
