@@ -22,8 +22,8 @@ module.exports = {
 
     await tab.locator("#lesson .menu button").first().click();
     await tab.locator(".answer").first().click();
-    await tab.locator("#lesson table").waitFor();
-    await tab.locator("#incidents .replay").first().press("Enter");
+    // The list of incidents is updated later than the result of the lesson.
+    await tab.locator("#lesson button", { hasText: "Replay what happened" }).press("Enter");
     await tab.locator("#replay-at").fill("1000");
     await tab.locator("#caption", { hasText: / why/ }).waitFor();
     const texts = await tab.locator("#lesson pre, #caption, #ran").allTextContents();
