@@ -203,6 +203,7 @@ void interrupt_defer(void)
     sigaddset(&deferred, SIGINT);
     sigaddset(&deferred, SIGTERM);
     sigaddset(&deferred, SIGHUP);
+    sigaddset(&deferred, SIGUSR1);
     sigprocmask(SIG_BLOCK, &deferred, &mask_before_deferral);
     is_deferring = true;
 }

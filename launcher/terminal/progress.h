@@ -30,7 +30,7 @@ void interrupt_print(const char *words);
  * script. For a command that waits while another process does the work. Takes ownership of words. An ignored signal
  * stays ignored. */
 void interrupt_report(char *words);
-/* Blocks SIGINT, SIGTERM and SIGHUP until the next call of interrupt_report() or interrupt_deliver(). */
+/* Blocks SIGINT, SIGTERM, SIGHUP and SIGUSR1 until the next call of interrupt_report() or interrupt_deliver(). */
 void interrupt_defer(void);
 void interrupt_deliver(void);
 /* Replaces the words of interrupt_report() by a constant text. NULL restores them. */

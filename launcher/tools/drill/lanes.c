@@ -3,8 +3,10 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
+#include "base/text/base64.h"
 #include "base/text/typed.h"
 #include "base/xalloc.h"
 #include "launcher/terminal/progress.h"
@@ -21,7 +23,7 @@ struct lanes {
     char *steps[WORKERS_MOST]; /* for which each lane waits, or NULL */
     size_t next;               /* the index of the first trial that no lane has received */
     bool has_plan;             /* a lane has sent it */
-    json_t *kept;              /* the folders that --keep has kept */
+    json_t *kept;              /* the lines about the folders that --keep has kept */
 };
 
 static void assign(struct lanes *lanes, const struct worker *lane)
@@ -60,7 +62,7 @@ static void take_line(void *arg, size_t lane, json_t *line)
         free(lanes->steps[lane]);
         lanes->steps[lane] = xstrdup(FIELD(line, drill_private_line, waiting));
     } else if (FIELD_HAS(line, drill_private_line, keeps)) {
-        json_array_append_new(lanes->kept, json_string_nocheck(FIELD(line, drill_private_line, keeps)));
+        json_array_append(lanes->kept, line);
     } else if (FIELD_HAS(line, drill_private_line, problem)) {
         drill_output_stop(lanes->output, (int)FIELD(line, drill_private_line, exit),
                           FIELD(line, drill_private_line, problem));
@@ -104,7 +106,6 @@ static void show_progress(const struct lanes *lanes)
 
 static void run_lane(void *options)
 {
-    signal(SIGHUP, SIG_DFL); /* for worker_pool_abort(), also under nohup */
     lane_run(options, &live_driver);
 }
 
@@ -116,6 +117,16 @@ static void add_lanes(struct lanes *lanes, size_t n_trials)
         if (!worker_pool_add(&lanes->pool, &lane, &why)) drill_output_stop(lanes->output, EXIT_NO_ENSEMBLE, why);
         free(why);
     }
+}
+
+/* A lane can end before its supervisor knows that the folder stays, and a repeated trial deletes its first folder. */
+static void name_if_kept(struct drill_output *output, const json_t *line)
+{
+    const char *encoded = FIELD(line, drill_private_line, keeps_base64);
+    struct bytes path = {0};
+    if (base64_get(&path, encoded, strlen(encoded)) && access(bytes_text(&path), F_OK) == 0)
+        drill_output_name_folder(output, FIELD(line, drill_private_line, keeps));
+    bytes_free(&path);
 }
 
 void lanes_run(struct drill_options *options, struct drill_output *output)
@@ -139,12 +150,6 @@ void lanes_run(struct drill_options *options, struct drill_output *output)
     worker_pool_end(&lanes.pool);
     progress_hide();
     interrupts_release();
-
-    /* A lane can end before its supervisor knows that the folder stays, and a repeated trial deletes its first folder.
-     */
-    for (size_t i = 0; i < json_array_size(lanes.kept); i++) {
-        const char *folder = json_string_value(json_array_get(lanes.kept, i));
-        if (access(folder, F_OK) == 0) drill_output_name_folder(output, folder);
-    }
+    for (size_t i = 0; i < json_array_size(lanes.kept); i++) name_if_kept(output, json_array_get(lanes.kept, i));
     json_decref(lanes.kept);
 }

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/map.h"
+#include "base/text/base64.h"
 #include "base/text/typed.h"
 #include "base/xalloc.h"
 #include "launcher/cli/access.h"
@@ -360,6 +361,14 @@ static void await_keepers(void)
         if (pid == 0) poll(NULL, 0, KEEPERS_POLL_MS);
 }
 
+static void report_kept(const struct testbed *t, const char *folder)
+{
+    struct bytes exact = {0};
+    base64_put(&exact, slice_str(folder));
+    testbed_report(t, OBJECT(drill_private_line, (keeps, folder), (keeps_base64, bytes_text(&exact))));
+    bytes_free(&exact);
+}
+
 char *testbed_close(struct testbed *t, bool has_failed)
 {
     if (!t->is_open) return NULL;
@@ -376,7 +385,7 @@ char *testbed_close(struct testbed *t, bool has_failed)
 
     t->owner.keep = has_failed && t->options->keep;
     char *kept = t->owner.keep ? xstrdup(t->owner.cluster.dir) : NULL;
-    if (kept) testbed_report(t, OBJECT(drill_private_line, (keeps, kept)));
+    if (kept) report_kept(t, kept);
     if (kept && t->folders) running_keep_beside(kept, t->folders);
     running_remove_beside(t->owner.cluster.dir);
     free(t->folders);

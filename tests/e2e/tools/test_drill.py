@@ -162,12 +162,35 @@ class CommandLine(Case):
             self.assertEqual(drill.wait(self.limit), 130)
             self.assertEqual(self.folders(), [])
 
-    def test_a_failure_ends_the_other_lanes_under_nohup(self) -> None:
-        # Only one service fails, and the others never become ready.
-        script = "mkdir first && exit 1; exec tail -f /dev/null"
-        drill = subprocess.run(["nohup", program("pseudo-cluster"), "drill", "-j", "2", "--timeout", "1h", "--", "sh", "-c", script],
+    def test_keep_names_a_folder_whose_path_is_not_utf8(self) -> None:
+        parent = pathlib.Path(self.folder, os.fsdecode(b"caf\xe9"))
+        try:
+            parent.mkdir()
+        except OSError:
+            self.skipTest("this file system accepts only UTF-8")
+        self.env["TMPDIR"] = str(parent)
+        error = self.drill("--keep", "--", "false", code=4)["end"]["error"]
+        self.assertEqual([folder.name for folder in parent.iterdir()], re.findall(r"was kept: .*/(.*)", error))
+
+    def test_nohup_protects_the_setup(self) -> None:
+        drill = subprocess.run(["nohup", program("pseudo-cluster"), "drill", "--setup", "kill -HUP $$; touch survived; false", "--", "true"],
                                cwd=self.folder, env=self.env, capture_output=True, timeout=self.limit, check=False)
-        self.assertEqual((drill.returncode, self.folders()), (4, []))
+        self.assertEqual((drill.returncode, pathlib.Path(self.folder, "survived").exists()), (4, True))
+
+    @needs.PROC.required
+    def test_ctrl_c_ends_a_lane_that_is_stopped_and_inherits_ignored_signals(self) -> None:
+        def set_signals() -> None:
+            for number in signal.SIGHUP, signal.SIGTERM, signal.SIGUSR1, signal.SIGUSR2:
+                signal.signal(number, signal.SIG_IGN)
+            signal.signal(signal.SIGINT, signal.SIG_DFL)
+
+        drill = subprocess.Popen([program("pseudo-cluster"), "drill", "--timeout", "1h", "--", "tail", "-f", "/dev/null"],
+                                 cwd=self.folder, env=self.env, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, preexec_fn=set_signals)
+        self.addCleanup(drill.kill)
+        wait_for("the first folder", self.folders)
+        os.kill(int(pathlib.Path(f"/proc/{drill.pid}/task/{drill.pid}/children").read_text()), signal.SIGSTOP)
+        drill.send_signal(signal.SIGINT)
+        self.assertEqual((drill.wait(self.limit), self.folders()), (130, []))
 
     def test_ctrl_c_leaves_no_process_and_no_folder(self) -> None:
         self.interrupt(signal.SIGINT)
