@@ -15,6 +15,7 @@ struct supervisor_options {
     bool foreground; /* after a successful boot, it exits when the command that started it exits */
     bool no_start;   /* the boot starts no server */
     long timeout_ms; /* of the first boot */
+
     void (*on_launch)(pid_t supervisor); /* called as soon as its process exists; or NULL */
 };
 
