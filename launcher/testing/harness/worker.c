@@ -44,8 +44,6 @@ static void run_and_exit(const void *arg)
     if (spec->shared_fd) fcntl(WORKER_SHARED_FD, F_SETFD, FD_CLOEXEC);
     platform_close_from(WORKER_SHARED_FD + (spec->shared_fd != 0));
 
-    signal(SIGUSR1, SIG_DFL); /* for worker_pool_abort(), even if the tool ignores it */
-
     /* spawn() has blocked all signals for an exec that does not follow. SIGTTOU stays blocked: a worker is not in
      * the terminal's foreground, so `stty tostop` would stop it at its first message. */
     sigset_t blocked;
