@@ -34,7 +34,7 @@ struct cluster_handle_options {
     long timeout_ms;          /* of the start; 0: the default */
     const char *timeout_option; /* the option that sets it, which the message about a timeout names; or NULL */
     const char *default_tmp;  /* the folder to use if TMPDIR is not set; NULL: /tmp */
-    /* Called with the pid of the supervisor, before a signal of interrupt_defer() can end this process; or NULL. */
+    /* NULL, or a function that gets the pid of the supervisor while interrupt_defer() still blocks its signals. */
     void (*on_launch)(pid_t supervisor);
 };
 

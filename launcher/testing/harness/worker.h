@@ -92,8 +92,8 @@ bool worker_pool_add(struct worker_pool *p, const struct worker_spec *spec, char
 /* Waits for a moment, and passes on the lines and exits. Prints each other line once on standard error, because all
  * workers have the same messages. The second interrupt kills the workers. Returns false if none runs any more. */
 bool worker_pool_serve(struct worker_pool *p);
-/* Ends the workers that run a function, with SIGUSR1. Unlike SIGKILL, that signal waits while a worker has the folder
- * of a new ensemble, but no supervisor that would delete it. worker_pool_serve() reports their exits. */
+/* Ends the workers with SIGUSR1. SIGKILL could leave the folder of a new ensemble, but a worker blocks SIGUSR1 until
+ * the supervisor exists, which deletes that folder. worker_pool_serve() reports their exits. */
 void worker_pool_abort(const struct worker_pool *p);
 /* Waits for the helpers, unless a second interrupt arrives, and frees the content. */
 void worker_pool_end(struct worker_pool *p);

@@ -66,7 +66,7 @@ struct drill_private_line {
     bool is_idle;        /* the lane waits for a struct lane_order */
     const char *keeps;   /* a folder that --keep keeps */
 
-    const char *keeps_base64; /* the exact path of `keeps`, which has escapes if it is not UTF-8 */
+    const char *keeps_base64; /* the same path, without the escapes for bytes that are not UTF-8 */
 
     json_t *untried;         /* the name of a fault -> why it is not tried, if no line of a result has that reason */
     const char *withdrawn;   /* a trial that gets no line, because its request has not come again */

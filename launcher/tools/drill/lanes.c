@@ -119,8 +119,9 @@ static void add_lanes(struct lanes *lanes, size_t n_trials)
     }
 }
 
-/* A lane can end before its supervisor knows that the folder stays, and a repeated trial deletes its first folder. */
-static void name_if_kept(struct drill_output *output, const json_t *line)
+/* A reported folder can be missing. Its supervisor deletes it if the lane is aborted just after the report, and a lane
+ * deletes it when it repeats the trial. */
+static void name_folder_if_it_exists(struct drill_output *output, const json_t *line)
 {
     const char *encoded = FIELD(line, drill_private_line, keeps_base64);
     struct bytes path = {0};
@@ -150,6 +151,7 @@ void lanes_run(struct drill_options *options, struct drill_output *output)
     worker_pool_end(&lanes.pool);
     progress_hide();
     interrupts_release();
-    for (size_t i = 0; i < json_array_size(lanes.kept); i++) name_if_kept(output, json_array_get(lanes.kept, i));
+    for (size_t i = 0; i < json_array_size(lanes.kept); i++)
+        name_folder_if_it_exists(output, json_array_get(lanes.kept, i));
     json_decref(lanes.kept);
 }
