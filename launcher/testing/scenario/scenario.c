@@ -83,20 +83,27 @@ static void take_mark(json_t *failed, const char *line, bool *has_result)
 
 /* Returns true if a false assertion was only a condition. In any other case, it can be the cause of the script's
  * failure. Only the script's function `assert` sets `handled`, so no child program is excused. */
-static bool was_condition(const json_t *one, const struct script *script)
+static bool was_condition(const json_t *one, const struct script *script, const json_t *held_later)
 {
+    const char *words = FIELD(one, scenario_check_object, words);
     return FIELD(one, scenario_check_object, handled) && !script_may_read_file(script) &&
-           assertion_is_only_condition((const char *)script->text.data, FIELD(one, scenario_check_object, words));
+           assertion_is_only_condition((const char *)script->text.data, words,
+                                       json_object_get(held_later, words) != NULL);
 }
 
 static void judge(json_t *all, const struct script *failed_script)
 {
-    for (size_t i = 0; i < json_array_size(all); i++) {
+    json_t *held_later = json_object(); /* its keys are the words of the true assertions */
+    for (size_t i = json_array_size(all); i-- > 0;) {
         json_t *one = json_array_get(all, i);
-        if (!FIELD(one, scenario_check_object, passed))
-            FIELD_SET(one, scenario_check_object, handled, !failed_script || was_condition(one, failed_script));
+        if (FIELD(one, scenario_check_object, passed))
+            json_object_set_new_nocheck(held_later, FIELD(one, scenario_check_object, words), json_true());
+        else
+            FIELD_SET(one, scenario_check_object, handled,
+                      !failed_script || was_condition(one, failed_script, held_later));
         json_object_del(one, "words");
     }
+    json_decref(held_later);
 }
 
 json_t *scenario_read(const char *folder, const struct script *failed_script)

@@ -121,6 +121,17 @@ class End(Case):
             status, tap, _ = self.run_script(f"if assert serving 8; then :; fi\n{last}\n")
             self.assertEqual((status, [line[:6] for line in tap if "serving = 8" in line][-1]), (1, "not ok"), last)
 
+    def test_a_condition_to_which_the_script_reacts_with_a_failure_is_not_skipped(self) -> None:
+        for text in ("f() {\nif assert serving 8; then return; fi\nfalse\n}\nf", "f() {\nuntil assert serving 8; do return 1; done\n}\nf",
+                     "i=0\nuntil assert serving 8; do i=$((i+1)); [ $i -lt 2 ]; done", "if assert serving 8; then :; else false; fi",
+                     "f=0\nif assert serving 8; then :; else f=1; fi\n[ $f = 0 ]", "ok=0\nif assert serving 8; then ok=1; fi\n[ $ok = 1 ]"):
+            status, tap, _ = self.run_script(text + "\n")
+            self.assertEqual((status, {line[:6] for line in tap if "- serving = 8" in line}), (1, {"not ok"}), text)
+
+    def test_the_condition_of_a_loop_is_skipped_if_it_has_become_true(self) -> None:
+        text = "until assert znode /a; do pseudo-cluster cli create /a; done\nfalse\n"
+        self.assert_ends(text, "1 (line 3: false)")
+
     def test_only_a_literal_condition_of_the_function_is_skipped(self) -> None:
         child, table = pathlib.Path(self.folder, "child.sh"), pathlib.Path(self.folder, "table")
         child.write_text("exec pseudo-cluster assert serving 8\n")

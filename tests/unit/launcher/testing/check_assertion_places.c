@@ -44,6 +44,10 @@ static const struct {
     {CONDITION "eval \"$line\"", false},
     {"# eval\n./evaluate", false},
     {CONDITION "# eval\n./evaluate", true},
+    {"if assert serving 9; then :; else false; fi", false},
+    {"if assert serving 9; then return; fi", false},
+    {"for i in 1 2; do\nif assert serving 9; then break; fi\ndone", false},
+    {CONDITION "f() { return 3; }", true},
     {"", false},
 };
 
@@ -51,7 +55,7 @@ CASE("assertion_places", NULL, NULL)
 
 TEST_LOOP(each_row, 0, sizeof rows / sizeof *rows)
 {
-    ck_assert_int_eq(assertion_is_only_condition(rows[_i].script, "serving 9 "), rows[_i].is_only_condition);
+    ck_assert_int_eq(assertion_is_only_condition(rows[_i].script, "serving 9 ", true), rows[_i].is_only_condition);
 }
 
 UNIT("assertion_places")
