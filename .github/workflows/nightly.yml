@@ -16,12 +16,12 @@ jobs:
       options: --privileged # the tests create namespaces
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl git clang-22 libclang-rt-22-dev llvm-22
-      - uses: actions/checkout@v4
-      - uses: jdx/mise-action@v3
+      - uses: actions/checkout@v7
+      - uses: jdx/mise-action@v5
       - run: ./bootstrap tests
       - run: .ci/nightly --minutes 60 --logs ci-logs
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: nightly-logs
           path: ci-logs
@@ -38,11 +38,11 @@ jobs:
       options: --privileged # the tests create namespaces
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl git sudo
-      - uses: actions/checkout@v4
-      - uses: jdx/mise-action@v3
+      - uses: actions/checkout@v7
+      - uses: jdx/mise-action@v5
       - run: LOGS=$PWD/ci-logs .ci/run ${{ matrix.option }}
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: logs${{ matrix.option }}
           path: ci-logs
@@ -59,8 +59,8 @@ jobs:
       options: --privileged # .ci/laptop creates namespaces
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl git mmdebstrap
-      - uses: actions/checkout@v4
-      - uses: jdx/mise-action@v3
+      - uses: actions/checkout@v7
+      - uses: jdx/mise-action@v5
         with:
           install_args: python
       - run: .ci/laptop ${{ matrix.system }}

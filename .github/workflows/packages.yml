@@ -15,13 +15,13 @@ jobs:
       options: --privileged # the tests create namespaces
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl git sudo
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # for `make lint`
-      - uses: jdx/mise-action@v3
+      - uses: jdx/mise-action@v5
       - run: LOGS=$PWD/ci-logs .ci/run
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: check-logs
           path: ci-logs
@@ -44,9 +44,9 @@ jobs:
           dnf install -y git sudo util-linux gawk diffutils gcc make autoconf automake pkgconf-pkg-config libevent-devel sqlite-devel
           zlib-devel snappy-devel openssl-devel libgsasl-devel krb5-devel jansson-devel libyaml-devel libedit-devel ncurses-devel
           check-devel tmux patch openssl libarchive-devel python3 python3-devel
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - if: startsWith(matrix.image, 'ubuntu')
-        uses: actions/setup-python@v5
+        uses: actions/setup-python@v7
         with: {python-version: "3.15"}
       - run: |
           useradd --create-home user && chown -R user .
@@ -60,14 +60,14 @@ jobs:
       PSEUDO_CLUSTER_CROSS: /var/cache/cross
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl git
-      - uses: actions/checkout@v4
-      - uses: jdx/mise-action@v3
-      - uses: actions/cache@v4
+      - uses: actions/checkout@v7
+      - uses: jdx/mise-action@v5
+      - uses: actions/cache@v6
         with:
           path: /var/cache/cross
           key: cross-${{ hashFiles('packaging/cross/*') }}
       - run: ./bootstrap packages && make release-check
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: packages
           path: dist
@@ -80,19 +80,19 @@ jobs:
         machine: [ubuntu-latest, ubuntu-24.04-arm, macos-15-intel, macos-latest]
     runs-on: ${{ matrix.machine }}
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/download-artifact@v4
+      - uses: actions/checkout@v7
+      - uses: actions/download-artifact@v8
         with:
           name: packages
           path: dist
-      - uses: jdx/mise-action@v3
+      - uses: jdx/mise-action@v5
       - run: python3 tests/packages/libraries.py --only-packages dist pip npm go maven cargo
 
   macos:
     runs-on: macos-latest
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-python@v5
+      - uses: actions/checkout@v7
+      - uses: actions/setup-python@v7
         with: {python-version: "3.15"}
       # Like a user, the job installs only what ./bootstrap names: first for the build, then for the tests.
       - run: |
@@ -102,7 +102,7 @@ jobs:
           eval "$(grep -E '^  brew install ' named)"
           ./bootstrap check
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: macos-logs
           path: |
@@ -116,7 +116,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           name: packages
           path: dist
