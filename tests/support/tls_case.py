@@ -13,7 +13,7 @@ from kazoo.security import make_acl
 
 WHO = "x509: CN=client"
 GO_MODULE = "github.com/go-zookeeper/zk@v1.0.4"
-NODE_MODULE = "node-zookeeper-client@1.1.3"
+NODE_MODULE = "node-zookeeper-client@1.2.1"
 
 
 class Case(launcher_case.Case):
