@@ -60,10 +60,15 @@ class Toolchains(launcher_case.Case):
         self.assertEqual(set(re.findall(r'python-version: "(.*?)"', text)), set(re.findall(r"(?m)^python (\S+)", tools)))
 
 
-class FirstScreen(launcher_case.Case):
-    def test_its_command_serves_a_client_with_a_fixed_address(self) -> None:
+class Readme(launcher_case.Case):
+    def test_the_first_screen_builds_before_it_runs_a_program(self) -> None:
         screen = "\n".join(Path(TOP, "README.md").read_text(encoding="utf-8").splitlines()[:24])
-        [options] = re.findall(r"(?m)^\./pseudo-cluster (run .*--port 2181.* --) YOUR TESTS$", screen)
+        self.assertEqual(re.findall(r"(?m)^(?:\$ )?(\./.*)", screen)[:2], ["./bootstrap up 3", "./pseudo-cluster kill leader"])
+        self.assertIn("`./bootstrap check`", screen)
+
+    def test_the_command_for_existing_tests_serves_a_client_with_a_fixed_address(self) -> None:
+        readme = Path(TOP, "README.md").read_text(encoding="utf-8")
+        [options] = re.findall(r"(?m)^\./pseudo-cluster (run .*--port 2181.* --) YOUR TESTS$", readme)
         client = "from kazoo.client import KazooClient; c = KazooClient('localhost:2181'); c.start(); print(c.create('/a')); c.stop()"
 
         port = str(ports.take())  # the tests share no port
