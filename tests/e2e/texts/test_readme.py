@@ -17,7 +17,7 @@ from transcript_player import TOP
 LIMIT_S = 1500  # the test builds the programs beside other tests
 # The exit codes of the commands that show a failure, in the order of the pages.
 FAILURES = (("./pseudo-cluster drill", 1), ("./pseudo-cluster explore", 1),
-            ("pseudo-cluster isolate", 3), ("pseudo-cluster pause", 3), ("python3 -m pytest -q --tb=line shop", 1))
+            ("python3 -m pytest -q --tb=line shop", 1), ("pseudo-cluster isolate", 3), ("pseudo-cluster pause", 3))
 # The guide expects that zoo2 wins an election against zoo1. A script can kill the leader before zoo2 has read the last transaction.
 EQUAL_LOGS = "until pseudo-cluster diff 1 2 --newest >/dev/null; do :; done"
 PORT = re.compile(r"(?<=[:=])(218\d|[23]66\d)\b")
