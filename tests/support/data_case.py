@@ -38,6 +38,21 @@ def write_old_log(folder, first=1, znodes=((b"/app", b"one"), (b"/app/conf", b"t
     return folder
 
 
+def write_first_snapshot(folder):
+    """Writes the empty snapshot.0 of a server that has started once. Returns the folder."""
+    def text(s):
+        return struct.pack(">i", len(s)) + s
+
+    body = b"ZKSN" + struct.pack(">iqii", 2, -1, 0, 0)
+    for path in b"", b"/zookeeper", b"/zookeeper/config", b"/zookeeper/quota":
+        body += text(path) + text(b"") + struct.pack(">q", -1) + bytes(60)
+    body += text(b"/")
+    os.makedirs(os.path.join(folder, "version-2"), exist_ok=True)
+    with open(os.path.join(folder, "version-2", "snapshot.0"), "wb") as f:
+        f.write(body + struct.pack(">q", zlib.adler32(body)) + text(b"/"))
+    return folder
+
+
 class Case(launcher_case.Case):
     def zk(self, folder, **kw):
         zk = self.kazoo(self.status(folder)["connect"], timeout=20.0, **kw)

@@ -318,8 +318,10 @@ int apache_dir_read(struct apache_state *s, const struct apache_reading *how, ch
     int rc = apache_files_list(&snapshots, &logs, how->data_dir, how->log_dir, why);
     if (rc == 0) rc = load_newest(&r, &snapshots, &logs);
     if (rc == 0) rc = replay(&r, &logs);
-    int64_t end = s->base > r.exact_at ? s->base : r.exact_at;
-    s->unlogged = r.logged < end && (how->at == APACHE_NEWEST || how->at >= end);
+
+    /* The empty snapshot of a first start contains no transaction, but each later write is only in a log. */
+    int64_t end = s->base > r.exact_at ? s->base : r.exact_at, needed = end > 0 ? end : 1;
+    s->unlogged = r.logged < needed && (how->at == APACHE_NEWEST || how->at >= needed);
     if (rc == 0 && s->unlogged) s->zxid = s->last = end;
     s->unreadable_epoch = apache_dir_epochs(how->data_dir, &s->accepted_epoch, &s->current_epoch);
     apply_result_free(&r.result);

@@ -192,6 +192,15 @@ class Exported(Case):
         self.paste(self.command(r": ([^:]* import --no-logs .*)$", err))
         self.started(m)
 
+    def test_the_first_snapshot_without_its_log(self):
+        m = self.single()
+        data_case.write_first_snapshot(m.folder)
+        status, out, err = zkserver("import", m.cfg)
+        self.assertEqual(status, EXIT_DATA_DIR, out)
+        self.assert_no_leftovers(m)
+        self.paste(self.command(r": ([^:]* import --no-logs .*)$", err))
+        self.started(m)
+
     def test_files_that_are_none(self):
         m = self.single()
         os.mkdir(os.path.join(m.folder, "version-2"))

@@ -523,6 +523,22 @@ class Logs(Case):
         for args in (("--logs", logs, "x.json"), ("--no-logs", "x.json"), ("--apache", data, "--logs", logs, "--no-logs")):
             self.assertEqual(self.pc(folder, "import", *args)[0], 2)
 
+    def test_the_first_snapshot_without_its_log(self):
+        folder = self.up(1)
+        self.ok(folder, "cli", "create", "/mine")
+        data, logs = data_case.write_first_snapshot(os.path.join(self.folder, "young")), self.old_log("logs")
+        for options in [], ["--logs", data]:
+            self.assertRegex(self.refused(folder, "import", "--apache", data, "--replace", *options), "--logs.*--no-logs")
+        self.assertEqual(set(self.everything(folder)), {"/", "/mine"})
+        for command in ["tree"], ["export", "young.json"]:
+            status, _, err = self.pc(folder, *command, "--server", data)
+            self.assertEqual((status, "may be missing" in err), (0, True), err)
+
+        self.ok(folder, "import", "--apache", data, "--replace", "--logs", logs)
+        self.assertEqual(set(self.everything(folder)), {"/", "/app", "/app/conf"})
+        self.ok(folder, "import", "--apache", data, "--replace", "--no-logs")
+        self.assertEqual(set(self.everything(folder)), {"/"})
+        self.assertEqual(self.pc(folder, "tree", "--server", data_case.write_first_snapshot(logs))[::2], (0, ""))
 
     def old_log(self, name, *args):
         return data_case.write_old_log(os.path.join(self.folder, name), *args)

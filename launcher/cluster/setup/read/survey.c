@@ -278,8 +278,7 @@ static void read_apache_data(struct import_source *source, const char *data_dir,
             "%s/version-2/%s cannot be read or contains no epoch; make it readable, or restore it from a backup",
             data_dir, unreadable_epoch);
 
-    /* The empty snapshot of a first start needs no log, but all later writes would be in one. */
-    source->lacks_log = state.lacks_log || state.zxid == 0;
+    source->lacks_log = state.lacks_log;
     source->zxid = state.zxid;
     tree_free(state.tree);
 }
