@@ -251,19 +251,29 @@ static int wait_for_services(const struct command *self, struct globals *g, int 
 static const struct state_row {
     const char *name, *usage, *help;
     const struct option_row *operands;
-    unsigned filters; /* a set of FILTER_BIT() */
+    unsigned filters;      /* a set of FILTER_BIT() */
+    bool is_about_servers; /* as in struct condition_row */
 } state_rows[] = {
-    {"serving", "serving", "all running servers serve, and writes are acknowledged", .operands = NULL},
-    {"leader", "leader", "there is a leader that is not the target of a pending `kill --at`", .operands = NULL},
+    {"serving", "serving", "all running servers serve, and writes are acknowledged", .is_about_servers = true},
+    {"leader", "leader", "there is a leader that is not the target of a pending `kill --at`", .is_about_servers = true},
     {"clients", "clients [FILTER]", "each client that has lost its connection is back", .filters = CLIENT_FILTERS},
     {"services", "services", "no service of `spawn` has failed, and each is connected again",
      .filters = FILTER_BIT(FILTER_SERVICE)},
     {"role", "role ID ROLE", "the server is leader, follower, observer, standalone or looking",
      .operands = OPERAND_ROWS(OPERAND("server", PARAM_SERVER),
-                              OPERAND("role", PARAM_CHOICE, .choices = "leader follower observer standalone looking"))},
+                              OPERAND("role", PARAM_CHOICE, .choices = "leader follower observer standalone looking")),
+     .is_about_servers = true},
     {"read-only", "read-only ID", "the server answers only reads (readonlymode.enabled)",
-     .operands = OPERAND_ROWS(OPERAND("server", PARAM_SERVER))},
+     .operands = OPERAND_ROWS(OPERAND("server", PARAM_SERVER)), .is_about_servers = true},
     {0}};
+
+/* Returns true if the state or the condition with this name is about the servers alone. */
+static bool is_about_servers(const char *name)
+{
+    for (const struct state_row *r = state_rows; r->name; r++)
+        if (strcmp(r->name, name) == 0) return r->is_about_servers;
+    return condition_is_about_servers(name);
+}
 
 static void put_states(struct bytes *b)
 {
@@ -362,8 +372,12 @@ static int run_wait(const struct command *self, struct globals *g, int argc, cha
     if (optind < argc && !options.value_is_file && strcmp(argv[optind], "services") == 0)
         return wait_for_services(self, g, argc - optind - 1, argv + optind + 1);
 
+    const char *name = optind < argc ? argv[optind] : "";
     exit = wait_for_words(self, g, argc - optind, argv + optind);
-    services_after_condition(g, exit, NULL);
+    if (is_about_servers(name))
+        services_after_server_condition(g, exit);
+    else
+        services_after_condition(g, exit, NULL);
     return exit;
 }
 
@@ -400,8 +414,9 @@ const struct command cmd_wait = {
         "\n"
         "`reset`, and an `import` that restarts the servers, cut all sessions of a service. If no fault, `spawn`, "
         "`wait` or `assert` follows `reset` in a test, the verdict about the services of that test covers only the "
-        "earlier faults and crashes, and runs --check only if it has failed before that `reset`. A service that "
-        "tests share always needs a new session.\n"
+        "earlier faults and crashes, and runs --check only if it has failed before that `reset`. A "
+        "condition about the servers alone, as in `wait serving`, may follow. A service that tests share always "
+        "needs a new session.\n"
         "\n"
         "After a new start of a service, `wait znode` does not accept a znode of a disconnected session of its "
         "earlier process. The default limit then grows by that session's timeout.\n"

@@ -9,27 +9,29 @@
 #ifdef CONDITION
 /* clang-format off */
 CONDITION(LEADER_CHANGES, check_leader_changes, "leader-changes", "= 1", VALUE_NUMBER, .needs_only_events = true,
-          .help = "leader changes since `up` or `reset`")
+          .is_about_servers = true, .help = "leader changes since `up` or `reset`")
 CONDITION(OUTAGE, check_longest_outage, "outage", "'<' 200ms", VALUE_DURATION, .needs_only_events = true,
-          .help = "longest write outage since `up` or `reset`, or 0")
+          .is_about_servers = true, .help = "longest write outage since `up` or `reset`, or 0")
 CONDITION(LAST_OUTAGE, check_last_outage, "last-outage", "'<' 200ms", VALUE_DURATION, .needs_only_events = true,
-          .help = "latest outage")
+          .is_about_servers = true, .help = "latest outage")
 CONDITION(WRITES, check_writes, "writes", "= available", VALUE_WRITES,
-          .help = "whether writes are available or unavailable")
+          .is_about_servers = true, .help = "whether writes are available or unavailable")
 CONDITION(LOST_WRITES, check_lost_writes, "lost-writes", "= 0", VALUE_NUMBER,
+          .is_about_servers = true,
           .help = "number of acknowledged writes that a later leader lacked, since `reset`")
 CONDITION(SERVING, check_serving, "serving", "= 3", VALUE_NUMBER,
-          .help = "number of servers that serve clients")
+          .is_about_servers = true, .help = "number of servers that serve clients")
 CONDITION(RUNNING, check_running, "running", "= 3", VALUE_NUMBER, .is_always_known = true,
+          .is_about_servers = true,
           .help = "number of running servers that are not paused; after `attach`, number of servers that answer")
 CONDITION(LEADER, check_leader, "leader", "= zoo2", VALUE_LEADER,
-          .help = "name of the leader, or none")
+          .is_about_servers = true, .help = "name of the leader, or none")
 CONDITION(EPOCH, check_epoch, "epoch", "'>' 1", VALUE_NUMBER,
-          .help = "epoch of the leader")
+          .is_about_servers = true, .help = "epoch of the leader")
 CONDITION(STATE, check_state, "state", "zoo1 = serving", VALUE_STATE, SUBJECT_SERVER, .is_always_known = true,
-          .help = "state in `status`; `crashed` matches any exit code or signal")
+          .is_about_servers = true, .help = "state in `status`; `crashed` matches any exit code or signal")
 CONDITION(ROLE, check_role, "role", "zoo1 = follower", VALUE_ROLE, SUBJECT_SERVER,
-          .help = "role of a server")
+          .is_about_servers = true, .help = "role of a server")
 CONDITION(SESSIONS, check_sessions, "sessions", "zoo1 = 2", VALUE_NUMBER, SUBJECT_SERVER,
           .help = "number of sessions on a server")
 LASTING_CONDITION(ZNODE, check_znode, judge_past_znode, "znode", "/a = x", VALUE_DATA, SUBJECT_ZNODE,

@@ -17,6 +17,13 @@ const struct condition_row condition_rows[CONDITIONS] = {
 #include "launcher/testing/scenario/condition_list.h"
 };
 
+bool condition_is_about_servers(const char *name)
+{
+    for (const struct condition_row *row = condition_rows; row < condition_rows + CONDITIONS; row++)
+        if (strcmp(row->name, name) == 0) return row->is_about_servers;
+    return false;
+}
+
 static const struct filter_row {
     enum filter_id id;
     enum usage_kind only;    /* the conditions for which the row describes its filter; USAGE_END: all */

@@ -86,10 +86,14 @@ struct condition_row {
     bool is_always_known;   /* the supervisor has the value without the help of a server or a file */
     bool is_about_past;     /* it counts what has happened since a mark */
     bool needs_only_events; /* it needs no status, so it can be checked after the cluster has stopped */
+    bool is_about_servers;  /* it describes the servers alone, and no client, session or znode */
     const char *help;
 };
 
 extern const struct condition_row condition_rows[CONDITIONS];
+
+/* Returns `is_about_servers` of the row with this name, and false if there is no such row. */
+bool condition_is_about_servers(const char *name);
 
 /* Appends the lists of the conditions, relations and filters for the help. */
 void conditions_put_help(struct bytes *b);

@@ -130,6 +130,15 @@ void services_after_condition(const struct globals *g, int exit, const struct se
     cluster_handle_close(&ensemble);
 }
 
+void services_after_server_condition(const struct globals *g, int exit)
+{
+    struct cluster_handle ensemble;
+    if ((exit != EXIT_FAILED && exit != EXIT_TIMEOUT) || cluster_handle_locate(&ensemble, g) != 0) return;
+
+    print_failures(&ensemble, NULL);
+    cluster_handle_close(&ensemble);
+}
+
 /* --- the end of a wait --- */
 
 /* Returns true if the end of the present test will judge the service. periods: those of shared setups and of named

@@ -8,6 +8,8 @@
  * `reset` (rule 8 of service_verdict.h). After a failure, it prints a line for each such service to standard error, and
  * these failures count as reported. printed: the results that the command has printed already, or NULL. */
 void services_after_condition(const struct globals *g, int exit, const struct service_results *printed);
+/* Does the same for a condition about the servers alone, which leaves a final `reset` final. */
+void services_after_server_condition(const struct globals *g, int exit);
 
 /* The state between the calls of service_failure_decides(). Zero-initialised is valid. */
 struct failure_lookout {

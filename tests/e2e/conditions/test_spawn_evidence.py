@@ -102,13 +102,21 @@ class Reset(Case):
                 self.end_test(0)
 
     def test_a_later_command_makes_the_reset_a_fault(self) -> None:
-        for command in "assert serving = 1", "wait serving", "snapshot 1":
+        for command in "assert ephemerals = 0", "wait znode /", "wait clients", "snapshot 1":
             with self.subTest(command):
                 self.spawn("a", sample("a", "finish"))
                 self.do("reset")
                 self.await_state("a", "exited")
                 self.do(command)
                 self.assertIn("exited with 0", self.end_test(1))
+
+    def test_a_condition_about_the_servers_leaves_a_reset_final(self) -> None:
+        self.spawn("a", sample("a", "finish"))
+        self.do("reset")
+        self.await_state("a", "exited")
+        for command in "wait serving", "wait leader", "wait role 1 standalone", "wait running = 1":
+            self.do(command)
+        self.end_test(0)
 
     def test_a_shared_service_must_survive_a_final_reset(self) -> None:
         self.spawn("a", sample("a", "finish"))

@@ -7,7 +7,7 @@
  *   end-services    ends services, and lists them for the last time
  *   mark-service    records that a service is ready, that a fault prevents its session, or that its exit was reported
  *   kept-sessions   lists the evidence about the sessions of all services (services/kept_sessions.h)
- *   test-continues  records that `wait` or `assert` has run, so that no earlier `reset` is the last command
+ *   test-continues  records a `wait` or `assert` about clients or znodes, so that no earlier `reset` is final
  *   check-service   runs the check of a service once. The check is cancelled if the command leaves */
 #include <stdlib.h>
 #include <string.h>
