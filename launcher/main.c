@@ -13,7 +13,7 @@
 #include "launcher/system/program.h"
 #include "launcher/system/secrets.h"
 #include "launcher/terminal/talk.h"
-#include "launcher/testing/scenario/script.h"
+#include "launcher/testing/scenario/scenario.h"
 #include "launcher/tools/ui/ui.h"
 #include "os/clock.h"
 #include "os/files/mapped.h"
@@ -28,7 +28,8 @@ static int unknown_verb(const char *verb)
     return EXIT_USAGE;
 }
 
-static int run_command(int argc, char **argv)
+/* Sets *call as scenario_call_begin() returns it. */
+static int run_command(int argc, char **argv, json_t **call)
 {
     struct globals g = {.started_us = clock_us()};
     program_begin(argv[0]);
@@ -52,6 +53,7 @@ static int run_command(int argc, char **argv)
     command_restart_options();
 
     /* The command changes its arguments while it parses them. */
+    *call = scenario_call_begin(argv);
     const char *advice = guess_advice_for_arguments(argc, argv);
     exit = c->run(c, &g, argc, argv);
     if (exit == EXIT_USAGE && advice) screen_print(stderr, "hint: %s\n", advice);
@@ -64,9 +66,13 @@ int main(int argc, char **argv)
     process_raise_file_limit();
     loan_take_variable();
     mapped_copy_when_full();
-    int exit = run_command(argc, secrets_hide_arguments(argc, argv));
-    if (process_flush()) return exit;
-    screen_print(stderr, "pseudo-cluster: the output is incomplete: cannot write to standard output: %s\n",
-                 strerror(errno));
-    return exit == EXIT_DONE ? EXIT_FAILED : exit;
+    json_t *call = NULL;
+    int exit = run_command(argc, secrets_hide_arguments(argc, argv), &call);
+    if (!process_flush()) {
+        screen_print(stderr, "pseudo-cluster: the output is incomplete: cannot write to standard output: %s\n",
+                     strerror(errno));
+        if (exit == EXIT_DONE) exit = EXIT_FAILED;
+    }
+    scenario_call_end(call, exit);
+    return exit;
 }

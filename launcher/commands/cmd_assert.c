@@ -46,11 +46,11 @@ static int check_when_known(struct condition *condition, struct globals *g, stru
     }
 }
 
-static void report(const struct globals *g, const struct assertion *a, const char *words)
+static void report(const struct globals *g, const struct assertion *a)
 {
     assertion_warn(a);
     char *value = assertion_value_text(a);
-    scenario_report(a->text, a->holds, value, words);
+    scenario_report(a->text, a->holds, value);
     free(value);
     if (g->json) {
         json_t *line = assertion_json(a);
@@ -98,8 +98,7 @@ static int move_options_first(int argc, char **argv)
     return argc;
 }
 
-/* words: the arguments in their original order, for scenario_report(). */
-static int parse_and_check(const struct command *self, struct globals *g, int argc, char **argv, const char *words)
+static int run_assert(const struct command *self, struct globals *g, int argc, char **argv)
 {
     struct assertion a;
     char *why = NULL;
@@ -118,7 +117,7 @@ static int parse_and_check(const struct command *self, struct globals *g, int ar
     if (exit == EXIT_DONE && !a.holds) condition_suggest_wait(condition, g, &a);
     progress_end();
     condition_free(condition);
-    if (exit == EXIT_DONE || a.unknown) report(g, &a, words);
+    if (exit == EXIT_DONE || a.unknown) report(g, &a);
     if (exit == EXIT_DONE && !a.holds) {
         char *failure = assertion_failure(&a);
         terminal_line(stderr, "pseudo-cluster: does not hold: %s", failure);
@@ -131,22 +130,13 @@ static int parse_and_check(const struct command *self, struct globals *g, int ar
     return exit;
 }
 
-static int run_assert(const struct command *self, struct globals *g, int argc, char **argv)
-{
-    struct bytes words = {0};
-    for (int i = 1; i < argc; i++) bytes_printf(&words, "%s ", argv[i]);
-    int exit = parse_and_check(self, g, argc, argv, bytes_text(&words));
-    bytes_free(&words);
-    return exit;
-}
-
 const struct command cmd_assert = {
     .name = "assert",
     .args = "[OPTION]... WHAT [OF] [RELATION] VALUE",
     .summary = "Check a condition in a script; the exit code is the result.",
     .help =
         "`assert` checks the condition once. To wait until it is true, use `wait`. In a script of `run --faults`, each "
-        "assertion is a test in the report.\n"
+        "assertion without `try` is a test in the report.\n"
         "\n",
     .put_rows = conditions_put_help,
     .describe_rows = conditions_describe,

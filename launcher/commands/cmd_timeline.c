@@ -310,6 +310,7 @@ static int run_timeline(const struct command *self, struct globals *g, int argc,
     struct request_counts counts = {0};
     bool is_for_page = given.html || (g->json && !given.samples_us && getenv(CARDS_VARIABLE));
     if (is_for_page || given.samples_us) exit = read_samples(&log, &ensemble.cluster);
+    if (given.html) test_report_omit_heal(&log, ensemble.cluster.dir);
     if (is_for_page || !g->json) follow_sessions(&log, &counts, &ensemble, is_for_page);
     if (!exit && given.samples_us)
         print_samples(&log, given.samples_us);

@@ -119,6 +119,9 @@ enum { EVENTS_REFUSALS = -1, EVENTS_EXPIRIES = -2 };
  * existed. Returns false with *why on failure. */
 bool events_read_samples(struct events_log *log, const char *path, char **why);
 void events_log_free(struct events_log *log);
+/* Removes the events, outages, writes and samples that begin at this time or later. All runs of the log must use the
+ * same clock. */
+void events_log_cut(struct events_log *log, int64_t at_us);
 
 /* Adds what the file cannot show: whether its last events are missing. reply: the supervisor's last line for the
  * request `flush` before the file was read; NULL if no supervisor runs. Steals the reference. */

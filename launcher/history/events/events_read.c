@@ -231,6 +231,20 @@ void events_log_free(struct events_log *log)
     *log = (struct events_log){0};
 }
 
+void events_log_cut(struct events_log *log, int64_t at_us)
+{
+    while (log->n_events > 0 && log->events[log->n_events - 1].at_us >= at_us)
+        json_decref(log->events[--log->n_events].line);
+    while (log->n_samples > 0 && log->samples[log->n_samples - 1].at_us >= at_us)
+        json_decref(log->samples[--log->n_samples].errors);
+    while (log->n_writes > 0 && log->writes[log->n_writes - 1].since.at_us >= at_us)
+        fate_free(&log->writes[--log->n_writes]);
+
+    while (log->n_outages > 0 && log->outages[log->n_outages - 1].since_us >= at_us) log->n_outages--;
+    struct events_outage *last = log->n_outages > 0 ? &log->outages[log->n_outages - 1] : NULL;
+    if (last && last->until_us >= at_us) last->until_us = 0;
+}
+
 void events_take_flush(struct events_log *log, json_t *reply)
 {
     log->flushed = reply;

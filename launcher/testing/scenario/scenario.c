@@ -1,4 +1,4 @@
-/* Runs the script of a scenario, and records its assertions. */
+/* Runs the script of a scenario, and records its assertions and its failures. */
 #include "launcher/testing/scenario/scenario.h"
 
 #include <errno.h>
@@ -11,33 +11,81 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
+#include "launcher/cluster/faults/fault.h"
 #include "launcher/cluster/setup/records/made.h"
 #include "launcher/protocol/event_line.h"
 #include "launcher/protocol/fields.h"
+#include "launcher/system/exits.h"
 #include "launcher/system/spawn.h"
 #include "launcher/system/text.h"
-#include "launcher/testing/scenario/assertion_places.h"
+#include "launcher/testing/scenario/test_report.h"
 #include "os/clock.h"
 #include "os/screen.h"
 
 #define REPORT_VARIABLE "PSEUDO_CLUSTER_REPORT"
 
-void scenario_report(const char *name, bool passed, const char *is, const char *words)
+/* The record of a failed command. */
+struct scenario_failure_object {
+    const char *command;
+    const char *text;  /* the command, with its arguments for `assert` and `wait` */
+    const char *place; /* the value of SCRIPT_CALL_VARIABLE */
+    int64_t exit;
+};
+
+/* --- recording --- */
+
+/* Appends a record to the report, and frees it. */
+static void append(json_t *record)
 {
-    const char *path = getenv(REPORT_VARIABLE);
-    int fd = path && *path ? open(path, O_WRONLY | O_APPEND | O_CLOEXEC) : -1;
-    if (fd < 0) return;
-    json_t *line =
-        OBJECT(scenario_check_object, (name, name), (passed, passed), (is, is), (t, clock_us()), (words, words));
-    char *dumped = json_dumps(line, JSON_COMPACT), *text = xasprintf("%s\n", dumped);
-    /* A single write(), because several assertions can run at the same time. */
-    if (write(fd, text, strlen(text)) < 0)
-        screen_print(stderr, "pseudo-cluster: cannot write %s: %s\n", path, strerror(errno));
-    free(dumped);
-    free(text);
-    json_decref(line);
-    close(fd);
+    const char *path = getenv(REPORT_VARIABLE), *tries = getenv(SCRIPT_TRY_VARIABLE);
+    bool is_recorded = path && *path && !(tries && *tries);
+    int fd = is_recorded ? open(path, O_WRONLY | O_APPEND | O_CLOEXEC) : -1;
+    if (fd >= 0) {
+        char *dumped = json_dumps(record, JSON_COMPACT), *text = xasprintf("%s\n", dumped);
+        /* A single write(), because several commands can run at the same time. */
+        if (write(fd, text, strlen(text)) < 0)
+            screen_print(stderr, "pseudo-cluster: cannot write %s: %s\n", path, strerror(errno));
+        free(dumped);
+        free(text);
+        close(fd);
+    }
+    json_decref(record);
 }
+
+void scenario_report(const char *name, bool passed, const char *is)
+{
+    append(OBJECT(scenario_check_object, (name, name), (passed, passed), (is, is), (t, clock_us())));
+}
+
+json_t *scenario_call_begin(char **argv)
+{
+    const char *place = getenv(SCRIPT_CALL_VARIABLE), *command = argv[0];
+    bool is_condition = strcmp(command, "assert") == 0 || strcmp(command, "wait") == 0;
+    bool must_succeed =
+        is_condition || strcmp(command, "every") == 0 || strcmp(command, "spawn") == 0 || fault_find(command);
+
+    json_t *call = NULL;
+    if (place && must_succeed) {
+        /* The arguments of the other commands can be secret. */
+        struct bytes text = {0};
+        test_command_put(&text, is_condition ? argv : (char *[]){argv[0], NULL});
+        call = OBJECT(scenario_failure_object, (command, command), (text, bytes_text(&text)), (place, place));
+        bytes_free(&text);
+    }
+    unsetenv(SCRIPT_CALL_VARIABLE);
+    return call;
+}
+
+void scenario_call_end(json_t *call, int exit)
+{
+    /* An interruption is no failure, because `kill $!` causes one. */
+    if (call && exit != EXIT_DONE && exit != EXIT_INTERRUPTED)
+        append(FIELD_SET(call, scenario_failure_object, exit, exit));
+    else
+        json_decref(call);
+}
+
+/* --- starting --- */
 
 static char *report_path(const char *folder)
 {
@@ -72,67 +120,73 @@ pid_t scenario_start(const struct script *script, const char *folder, pid_t pid_
 
 /* --- results --- */
 
-/* Applies a line of the functions (script.h) to the last failed assertion. `assert` can also fail without a result, so
- * the first mark ignores an assertion that already has one. */
-static void take_mark(json_t *failed, const char *line, bool *has_result)
+/* Returns the place and the command of a failure, which the caller frees. script_path: as the shell has it. */
+static char *failure_text(const json_t *failure, const char *script_path)
 {
-    if (strcmp(line, SCRIPT_MARK_FAILED "\n") == 0) *has_result = !FIELD_HAS(failed, scenario_check_object, handled);
-    if (failed && *has_result)
-        FIELD_SET(failed, scenario_check_object, handled, strcmp(line, SCRIPT_MARK_HANDLED "\n") == 0);
-}
-
-/* Returns true if a false assertion was only a condition. In any other case, it can be the cause of the script's
- * failure. Only the script's function `assert` sets `handled`, so no child program is excused. */
-static bool was_condition(const json_t *one, const struct script *script, const json_t *held_later)
-{
-    const char *words = FIELD(one, scenario_check_object, words);
-    return FIELD(one, scenario_check_object, handled) && !script_may_read_file(script) &&
-           assertion_is_only_condition((const char *)script->text.data, words,
-                                       json_object_get(held_later, words) != NULL);
-}
-
-static void judge(json_t *all, const struct script *failed_script)
-{
-    json_t *held_later = json_object(); /* its keys are the words of the true assertions */
-    for (size_t i = json_array_size(all); i-- > 0;) {
-        json_t *one = json_array_get(all, i);
-        if (FIELD(one, scenario_check_object, passed))
-            json_object_set_new_nocheck(held_later, FIELD(one, scenario_check_object, words), json_true());
-        else
-            FIELD_SET(one, scenario_check_object, handled,
-                      !failed_script || was_condition(one, failed_script, held_later));
-        json_object_del(one, "words");
+    enum { LONGEST = 200 }; /* an argument can be the whole data of a znode */
+    struct bytes b = {0};
+    char *file;
+    long line = strtol(FIELD(failure, scenario_failure_object, place), &file, 10);
+    if (line > 0 && *file == ' ' && *++file) {
+        bytes_printf(&b, "line %ld", line);
+        const char *slash = strrchr(file, '/');
+        if (strcmp(file, script_path) != 0) bytes_printf(&b, " of %s", slash ? slash + 1 : file);
+        bytes_printf(&b, ": ");
     }
-    json_decref(held_later);
+
+    const char *text = FIELD(failure, scenario_failure_object, text);
+    bytes_printf(&b, "%.*s%s", LONGEST, text, strlen(text) > LONGEST ? "..." : "");
+    return bytes_text(&b);
 }
 
-json_t *scenario_read(const char *folder, const struct script *failed_script)
+/* Returns the message about a script that has continued after this failure, which the caller frees. */
+static char *continued_text(const json_t *failure, const char *described)
 {
+    bool is_assertion = strcmp(FIELD(failure, scenario_failure_object, command), "assert") == 0;
+    return xasprintf("the scenario has continued after a failure (%s), but the failure still fails the run. To allow "
+                     "it, write `try` before the command.%s",
+                     described,
+                     is_assertion ? " To expect the opposite, write `!=` or `= absent`; a shell ignores a line that "
+                                    "begins with `!`."
+                                  : "");
+}
+
+struct scenario_results scenario_read(const struct script *script, const char *folder, int shell_exit)
+{
+    struct scenario_results r = {.assertions = json_array(), .exit = shell_exit};
+    json_t *failures = json_array();
     char *path = report_path(folder), *line = NULL;
     size_t room = 0;
-    json_t *all = json_array(), *failed = NULL;
-    bool has_result = false;
     FILE *f = fopen(path, "r");
     while (f && getline(&line, &room, f) > 0) {
-        json_t *test = json_loads(line, 0, NULL);
-        if (json_is_object(test)) {
-            json_array_append(all, test);
-            if (!FIELD(test, scenario_check_object, passed)) failed = test;
-        } else {
-            take_mark(failed, line, &has_result);
-        }
-        json_decref(test);
+        json_t *record = json_loads(line, 0, NULL);
+        bool is_failure = FIELD_HAS(record, scenario_failure_object, exit);
+        if (json_is_object(record)) json_array_append(is_failure ? failures : r.assertions, record);
+        json_decref(record);
     }
-    judge(all, failed_script);
-
     if (f) fclose(f);
     free(line);
     free(path);
-    return all;
+
+    const json_t *first = json_array_get(failures, 0);
+    if (first) {
+        char *script_path = script_path_in(script, folder);
+        r.failure = failure_text(first, script_path);
+        r.exit = (int)FIELD(first, scenario_failure_object, exit);
+        free(script_path);
+
+        /* A shell that stops at a failure exits with its code. */
+        bool has_continued = shell_exit != r.exit || json_array_size(failures) > 1;
+        if (has_continued) r.advice = continued_text(first, r.failure);
+    }
+    json_decref(failures);
+    return r;
 }
 
-bool scenario_is_unhandled(const json_t *assertion)
+void scenario_results_free(struct scenario_results *r)
 {
-    return assertion && !FIELD(assertion, scenario_check_object, passed) &&
-           !FIELD(assertion, scenario_check_object, handled);
+    json_decref(r->assertions);
+    free(r->failure);
+    free(r->advice);
+    *r = (struct scenario_results){0};
 }

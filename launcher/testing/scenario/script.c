@@ -10,20 +10,15 @@
 
 #include "base/xalloc.h"
 #include "launcher/cli/command.h"
-#include "launcher/cluster/faults/fault.h"
 #include "launcher/cluster/setup/records/made.h"
 #include "launcher/system/limits.h"
 #include "launcher/system/platform.h"
 #include "launcher/system/program.h"
-#include "launcher/terminal/talk.h"
-#include "launcher/testing/scenario/and_lists.h"
-#include "launcher/testing/scenario/script_end.h"
 #include "os/files/file.h"
 #include "os/files/real_path.h"
 #include "os/files/text.h"
 
 #define FUNCTION_VARIABLE "PSEUDO_CLUSTER_FUNCTION"
-#define SKIP_FILE         "skipped"
 #define BLANKS            " \t"
 
 /* --- the shell --- */
@@ -172,8 +167,6 @@ bool script_read(struct script *s, const char *file, char **why)
                    : xasprintf("the scenario %s contains no command; add one, such as `kill leader`", file);
         return false;
     }
-    s->checked = and_lists_add_checks(text);
-    s->needs_copy |= s->checked != NULL;
 
     bool names_shell = strncmp(text, "#!", 2) == 0;
     char *line = names_shell ? xasprintf("%.*s", (int)strcspn(text + 2, "\n"), text + 2) : xstrdup("");
@@ -196,7 +189,7 @@ static const struct homonym {
     {"export", NULL},
     {"ps", NULL},
     {"kill", "pseudo_cluster_names_process \"$@\""},
-    {"wait", "[ $# = 0 ] || pseudo_cluster_names_process \"$@\""},
+    {"wait", "pseudo_cluster_names_process \"$@\""},
     {"diff", "pseudo_cluster_names_file \"$@\""},
 };
 
@@ -208,9 +201,9 @@ static void put_conditions(struct bytes *b)
         "    case ${1-} in\n"
         "    -9 | -KILL | -SIGKILL)\n"
         "        case ${2-} in [1-9] | [1-9][,-]* | [a-z]*) [ \"$2\" = \"${!-}\" ] ;; *) return 0 ;; esac ;;\n"
-        "    %%* | -[0-9]* | -[A-Z][A-Z]* | -[lns]) return 0 ;;\n"
+        "    '' | %%* | -[0-9]* | -[A-Z][A-Z]* | -[lns]) return 0 ;;\n"
         "    --) case ${2-} in -[0-9]*) return 0 ;; esac; shift; pseudo_cluster_names_process \"$@\" ;;\n"
-        "    '' | *[!0-9]*) return 1 ;;\n"
+        "    *[!0-9]*) return 1 ;;\n"
         "    *) [ \"$1\" -gt %d ] || [ \"$1\" = \"${!-}\" ] ;;\n"
         "    esac\n"
         "}\n"
@@ -221,69 +214,60 @@ static void put_conditions(struct bytes *b)
         MEMBERS_MOST);
 }
 
-/* A failed command appends "-NAME" to the file. The next command exits the shell because of -e, unless the script tests
- * the result, so only then "+NAME" follows. Without -e, the script continues anyway, so an assertion is not marked as
- * handled. A signal is no failure, because `head` and `kill $!` cause one. */
-static void put_failure_function(struct bytes *b)
+/* Names of functions cannot contain hyphens, so the function for drop-clients is drop_clients. Names of aliases can.
+ * The caller frees the result. */
+static char *function_name(const char *command)
 {
-    bytes_printf(b, "pseudo_cluster_mark() {\n"
-                    "    [ \"$2 $3\" != '1 assert' ] || echo \"$1\" >>\"$pseudo_cluster_report\"\n"
-                    "}\n"
-                    "pseudo_cluster_failed() {\n"
-                    "    [ \"$1\" -le 128 ] || return \"$1\"\n"
-                    "    pseudo_cluster_last=$2\n"
-                    "    echo \"-$2\" >>\"$pseudo_cluster_failures\"\n"
-                    "    pseudo_cluster_mark " SCRIPT_MARK_FAILED " \"$1\" \"$2\"\n"
-                    "    (exit \"$1\")\n"
-                    "    echo \"+$2\" >>\"$pseudo_cluster_failures\"\n"
-                    "    case $- in *e*) pseudo_cluster_mark " SCRIPT_MARK_HANDLED " \"$1\" \"$2\" ;; esac\n"
-                    "    return \"$1\"\n"
-                    "}\n");
-
-    /* Such a list begins with one of our functions, so the variable is not older than the list. The `kill` of the
-     * shell is no fault, so its list keeps its status only if that does not end the script. */
-    bytes_printf(b, AND_LIST_CHECK
-                 "() {\n"
-                 "    if [ \"${2-}\" = process ]; then case $- in *e*) return 0 ;; *) return \"$1\" ;; esac; fi\n"
-                 "    [ \"$1\" = 0 ] || pseudo_cluster_failed \"$1\" \"${pseudo_cluster_last:-" SCRIPT_LIST "}\"\n"
-                 "}\n");
+    char *name = xstrdup(command);
+    for (char *p = name; *p; p++)
+        if (*p == '-') *p = '_';
+    return name;
 }
 
-/* Returns true for the commands whose failure invalidates a test. */
-static bool must_succeed(const char *command)
-{
-    return fault_find(command) || is_one_of(command, (const char *const[]){"assert", "wait", "every", NULL});
-}
-
-/* Names of functions cannot contain hyphens, so the function for drop-clients is drop_clients. Names of aliases can. */
-static void put_function(struct bytes *b, const char *command)
+/* place: the shell word for SCRIPT_CALL_VARIABLE. */
+static void put_function(struct bytes *b, const char *command, const char *place)
 {
     const struct homonym *h = homonyms, *end = homonyms + sizeof homonyms / sizeof *homonyms;
     while (h < end && strcmp(h->name, command) != 0) h++;
     if (h < end && !h->condition) return;
-    char *name = xstrdup(command);
-    for (char *p = name; *p; p++)
-        if (*p == '-') *p = '_';
-    bytes_printf(b, "%s() { pseudo_cluster_last=; ", name);
-    if (strcmp(command, "kill") == 0)
-        bytes_printf(b, "if %s; then : \"${" AND_LIST_KILL ":=process}\"; fi; : \"${" AND_LIST_KILL ":=fault}\"; ",
-                     h->condition);
+
+    char *name = function_name(command);
+    bytes_printf(b, "%s() { ", name);
     if (h < end) bytes_printf(b, "if %s; then command %s \"$@\"; return $?; fi; ", h->condition, command);
     /* `return` prevents the shell from replacing its process, which script_join() relies on. */
-    bytes_printf(b, FUNCTION_VARIABLE "=1 \"$PSEUDO_CLUSTER\" %s \"$@\"", command);
-    if (must_succeed(command))
-        bytes_printf(b, " && return 0; pseudo_cluster_failed $? %s; }\n", command);
-    else
-        bytes_printf(b, "; return $?; }\n");
+    bytes_printf(b, FUNCTION_VARIABLE "=1 " SCRIPT_CALL_VARIABLE "=%s \"$PSEUDO_CLUSTER\" %s \"$@\" || return $?; }\n",
+                 place, command);
     if (strcmp(name, command) != 0) bytes_printf(b, "alias %s=%s || :\n", command, name);
     free(name);
 }
 
-/* The file for the reason lies beside that for the failures. */
+/* A shell expands no alias in the arguments of `try`, so the function replaces ours. The variable has one character for
+ * each running `try`, because some shells have no local variables. The command is not part of a list with ||, because
+ * that would disable -e inside a function. */
+static void put_try_function(struct bytes *b)
+{
+    bytes_printf(b, "export " SCRIPT_TRY_VARIABLE "=\n"
+                    "try() {\n"
+                    "    case ${1-} in\n"
+                    "    pseudo-cluster) set -- env " FUNCTION_VARIABLE "=1 \"$@\" ;;\n");
+    for (size_t i = 0; commands[i]; i++) {
+        char *name = function_name(commands[i]->name);
+        if (strcmp(name, commands[i]->name) != 0)
+            bytes_printf(b, "    %s) shift; set -- %s \"$@\" ;;\n", commands[i]->name, name);
+        free(name);
+    }
+    bytes_printf(b, "    esac\n"
+                    "    " SCRIPT_TRY_VARIABLE "=x$" SCRIPT_TRY_VARIABLE "\n"
+                    "    \"$@\"\n"
+                    "    set -- \"$?\"\n"
+                    "    " SCRIPT_TRY_VARIABLE "=${" SCRIPT_TRY_VARIABLE "#x}\n"
+                    "    return \"$1\"\n"
+                    "}\n");
+}
+
 static void put_skip_function(struct bytes *b, const struct script *s)
 {
-    const char *skip =
-        "printf '%s needs zkserver' \"${*:-the script}\" >\"${pseudo_cluster_failures%/*}/" SKIP_FILE "\"; exit 0";
+    const char *skip = "printf '%s needs zkserver' \"${*:-the script}\" >\"$pseudo_cluster_skipped\"; exit 0";
     bytes_printf(b, "needs_zkserver() { %s; }\n", s->has_other_engine ? skip : ":");
 }
 
@@ -294,42 +278,39 @@ static void put_functions(struct bytes *b, const struct script *s)
                     "if [ -n \"${ZSH_VERSION-}\" ]; then setopt posix_builtins; fi\n"
                     "running() { [ -n \"$PSEUDO_CLUSTER_COMMAND\" ] && command kill -0 \"$PSEUDO_CLUSTER_COMMAND\" "
                     "2>/dev/null; }\n");
-    if (s->checked) bytes_printf(b, "if [ -n \"${ZSH_VERSION-}\" ]; then setopt posix_argzero; fi\n");
     put_skip_function(b, s);
+    put_try_function(b);
     put_conditions(b);
-    put_failure_function(b);
-    for (size_t i = 0; commands[i]; i++) put_function(b, commands[i]->name);
-    script_end_put_traps(b, s);
+
+    bool is_bash = strcmp(base_name(s->shell[0]), "bash") == 0;
+    for (size_t i = 0; commands[i]; i++)
+        put_function(b, commands[i]->name, is_bash ? "\"${BASH_LINENO[0]-} ${BASH_SOURCE[1]-}\"" : "0");
+
+    /* A function would run in a subshell after `&`, and `$!` would not be the program. */
+    bytes_printf(b, "alias pseudo-cluster='" SCRIPT_CALL_VARIABLE "=%s pseudo-cluster' || :\n",
+                 is_bash ? "\"${LINENO-} ${BASH_SOURCE[0]-}\"" : "0");
 }
 
 /* --- running --- */
 
-bool script_may_read_file(const struct script *s)
+static char *skip_path(const char *folder)
 {
-    const char *text = (const char *)s->text.data;
-    for (const char *at = text; *at; at++) {
-        size_t n = *at == '.' ? 1 : strncmp(at, "source", strlen("source")) == 0 ? strlen("source") : 0;
-        bool begins_word = at == text || strchr(BLANKS "\n;&|()`'\"\\", at[-1]);
-        if (n && begins_word && at[n] && strchr(BLANKS "\\", at[n])) return true;
-    }
-    return false;
+    return xasprintf("%s/run/skipped", folder);
 }
 
-static char *failures_path(const char *folder)
+char *script_path_in(const struct script *s, const char *folder)
 {
-    return xasprintf("%s/run/" SCRIPT_FAILURES, folder);
+    return s->needs_copy ? xasprintf("%s/run/scenario.sh", folder) : xstrdup(s->path);
 }
 
 char **script_prepare(const struct script *s, const char *folder, char **why)
 {
     /* The script gets its own path as $0, and no arguments. */
-    static const char start[] = ". \"$1\"; pseudo_cluster_script=$2 pseudo_cluster_failures=$3 "
-                                "pseudo_cluster_report=$PSEUDO_CLUSTER_REPORT " AND_LIST_SOURCE "=$0; set --; "
-                                ". \"$pseudo_cluster_script\"";
-    char *functions = xasprintf("%s/run/verbs.sh", folder);
-    char *path = s->needs_copy ? xasprintf("%s/run/" SCRIPT_COPY, folder) : xstrdup(s->path);
-    char *rest[] = {xstrdup("-e"), xstrdup("-c"), xstrdup(start),        xstrdup(s->path),
-                    functions,     path,          failures_path(folder), NULL};
+    static const char start[] =
+        ". \"$1\"; pseudo_cluster_script=$2 pseudo_cluster_skipped=$3; set --; . \"$pseudo_cluster_script\"";
+    char *functions = xasprintf("%s/run/verbs.sh", folder), *path = script_path_in(s, folder);
+    char *rest[] = {xstrdup("-e"), xstrdup("-c"), xstrdup(start),    xstrdup(s->path),
+                    functions,     path,          skip_path(folder), NULL};
     char **argv = xcalloc(SCRIPT_SHELL_WORDS_MOST + sizeof rest / sizeof *rest, sizeof *argv);
     size_t n = 0;
     for (; s->shell[n]; n++) argv[n] = xstrdup(s->shell[n]);
@@ -339,7 +320,7 @@ char **script_prepare(const struct script *s, const char *folder, char **why)
     bool ok = file_write(functions, &text, why);
 
     bytes_clear(&text);
-    bytes_printf(&text, "%s", s->checked ? s->checked : (const char *)s->text.data);
+    bytes_printf(&text, "%s", (const char *)s->text.data);
     if (ok && s->needs_copy) ok = file_write(path, &text, why);
     bytes_free(&text);
     if (ok) return argv;
@@ -353,40 +334,9 @@ void script_argv_free(char **argv)
     free(argv);
 }
 
-/* Reports the failures of one command that the script has not tested. Returns false if there are any. */
-static bool check_failures_of(const char *name, struct slice records)
-{
-    long untested = 0;
-    for (struct slice line; text_line(&records, &line);) {
-        bool has_name = line.len > 0 && slice_equal(slice_of(line.p + 1, (size_t)line.len - 1), slice_str(name));
-        if (has_name) untested += (*line.p == '-') - (*line.p == '+');
-    }
-    if (untested <= 0) return true;
-
-    talk_fail(EXIT_FAILED,
-              xasprintf("%s`%s` failed %ld time%s in a background job or a pipeline of the scenario",
-                        strcmp(name, SCRIPT_LIST) == 0 ? "a command before " : "", name, untested, plural(untested)));
-    return false;
-}
-
-int script_check_failures(const char *folder)
-{
-    char *path = failures_path(folder);
-    struct bytes text;
-    bool has_passed = true;
-    if (text_read(&text, path, "file", NULL) == 0) {
-        for (size_t i = 0; commands[i]; i++) has_passed &= check_failures_of(commands[i]->name, bytes_slice(&text));
-        has_passed &= check_failures_of(SCRIPT_LIST, bytes_slice(&text));
-    }
-
-    text_free(&text);
-    free(path);
-    return has_passed ? EXIT_DONE : EXIT_FAILED;
-}
-
 char *script_skip_reason(const char *folder)
 {
-    char *path = xasprintf("%s/run/" SKIP_FILE, folder);
+    char *path = skip_path(folder);
     struct bytes text = {0};
     char *reason = file_read(&text, path, FILE_ANY_SIZE) == 0 ? xstrdup(bytes_text(&text)) : NULL;
     bytes_free(&text);

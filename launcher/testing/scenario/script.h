@@ -8,21 +8,16 @@
 
 enum { SCRIPT_SHELL_WORDS_MOST = 8 };
 
-/* Files in the folder `run` of the ensemble. */
-#define SCRIPT_COPY     "scenario.sh"
-#define SCRIPT_FAILURES "failures"
-/* The name of a failed command in that file if it is part of a list with &&, and is none of our functions. */
-#define SCRIPT_LIST "&&"
-
-/* The lines that the functions append to the report (scenario.h) after a failed assertion. */
-#define SCRIPT_MARK_FAILED  "-assert" /* a function has run it */
-#define SCRIPT_MARK_HANDLED "+assert" /* the script has tested its result */
+/* The functions and the alias `pseudo-cluster` set this variable for the program that they start. Its value is
+ * "LINE FILE" in bash, and "0" in other shells. */
+#define SCRIPT_CALL_VARIABLE "PSEUDO_CLUSTER_CALL"
+/* This variable is not empty while the function `try` runs. */
+#define SCRIPT_TRY_VARIABLE "PSEUDO_CLUSTER_TRY"
 
 struct script {
     char *path;                               /* absolute; for a pipe, unchanged */
     struct bytes text;                        /* with Unix line ends, and a zero byte after its end */
-    char *checked;                            /* the result of and_lists_add_checks(), or NULL */
-    bool needs_copy;                          /* it is a pipe, or the shell must read another text */
+    bool needs_copy;                          /* it is a pipe, or its encoding or its line ends were converted */
     char *shell[SCRIPT_SHELL_WORDS_MOST + 1]; /* the path of the shell and its options, terminated by NULL */
     bool has_other_engine;                    /* set by the caller: the function needs_zkserver skips the script */
 };
@@ -31,18 +26,13 @@ struct script {
  * no command, or needs an interpreter that is missing or is no shell. The memory is never freed. */
 bool script_read(struct script *s, const char *file, char **why);
 
-/* Returns true if the script can read another file with `.` or `source`. */
-bool script_may_read_file(const struct script *s);
+/* Returns the path from which the shell reads the script, which the caller frees. folder: that of the ensemble. */
+char *script_path_in(const struct script *s, const char *folder);
 
 /* Writes the files that the script needs to the folder of the ensemble. Returns the command line that runs the script,
  * for script_argv_free(); NULL with *why on failure. */
 char **script_prepare(const struct script *s, const char *folder, char **why);
 void script_argv_free(char **argv);
-
-/* Checks a script that has exited with 0. A shell ignores a failure in a background job or inside a pipeline. If an
- * assertion, a fault, `wait` or `every` has failed there, prints a message and returns EXIT_FAILED; else returns
- * EXIT_DONE. */
-int script_check_failures(const char *folder);
 
 /* Returns why the function needs_zkserver has skipped the script, which the caller frees; NULL if it has not. */
 char *script_skip_reason(const char *folder);

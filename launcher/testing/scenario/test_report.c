@@ -49,11 +49,14 @@ static json_t *output_json(const struct bytes *output)
     return text;
 }
 
-static json_t *failed_json(const json_t *assertions)
+static json_t *failed_json(const struct test_result *r)
 {
     size_t i;
     json_t *one, *all = json_array();
-    json_array_foreach(assertions, i, one) if (scenario_is_unhandled(one)) json_array_append(all, one);
+    json_array_foreach(r->assertions, i, one)
+    {
+        if (r->script_exit && !FIELD(one, scenario_check_object, passed)) json_array_append(all, one);
+    }
     return all;
 }
 
@@ -65,6 +68,7 @@ struct page_test {
     int64_t script_exit;
     json_t *failed, *output, *script_output, *why, *verdict;
     const char *engine, *services;
+    int64_t until_us; /* the log ends here; see test_log_omit_heal() */
 };
 
 void test_report_write(const char *folder, const struct test_result *r, json_t *verdict, const struct bytes *why,
@@ -73,10 +77,11 @@ void test_report_write(const char *folder, const struct test_result *r, json_t *
     char *path = path_in(folder);
     json_t *all = OBJECT(page_test, (command, command_json(r->command)), (exit, r->exit), (took_us, r->took_us),
                          (script, NULL_UNLESS(r->script, text_json(slice_str(r->script)))),
-                         (script_exit, r->script_exit), (failed, failed_json(r->assertions)),
-                         (output, output_json(r->output)), (script_output, output_json(r->script_output)),
-                         (why, output_json(why)), (verdict, json_incref(verdict)));
+                         (script_exit, r->script_exit), (failed, failed_json(r)), (output, output_json(r->output)),
+                         (script_output, output_json(r->script_output)), (why, output_json(why)),
+                         (verdict, json_incref(verdict)));
     if (r->engine) FIELD_SET(all, page_test, engine, r->engine);
+    if (r->heal_us) FIELD_SET(all, page_test, until_us, r->heal_us);
     if (*services) FIELD_SET(all, page_test, services, services);
     if (json_dump_file(all, path, JSON_COMPACT) != 0)
         terminal_line(stderr, "pseudo-cluster: cannot write %s: %s", path, strerror(errno));
@@ -90,4 +95,21 @@ json_t *test_report_read(const char *folder)
     json_t *all = json_load_file(path, 0, NULL);
     free(path);
     return all;
+}
+
+void test_log_omit_heal(struct events_log *log, int64_t heal_us)
+{
+    for (size_t i = 0; heal_us && i < log->n_events; i++) {
+        const struct event_line *event = &log->events[i];
+        if (event->at_us < heal_us || strcmp(FIELD(event, any_event, verb), "heal") != 0) continue;
+        events_log_cut(log, event->at_us);
+        return;
+    }
+}
+
+void test_report_omit_heal(struct events_log *log, const char *folder)
+{
+    json_t *test = test_report_read(folder);
+    test_log_omit_heal(log, FIELD(test, page_test, until_us));
+    json_decref(test);
 }

@@ -6,17 +6,19 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "launcher/history/events/events.h"
 
 struct test_result {
     char **command; /* NULL: only a script ran */
     int exit;
     int64_t began_us, took_us;
     const char *script; /* of --faults, or NULL */
-    int script_exit;
-    const char *script_end; /* the command that has ended a failed script, unless an assertion has */
+    int script_exit;    /* `exit` of struct scenario_results */
+    const char *script_failure, *script_advice; /* `failure` and `advice` of that struct */
+    int64_t heal_us;                            /* when `run` has healed after a failed script; 0 if it has not */
     const char *skipped;                        /* why the script has skipped itself, or NULL */
     const char *engine;                         /* the value of --engine; NULL if all servers run zkserver */
-    const json_t *assertions;                   /* as scenario_read() returns them, or NULL */
+    const json_t *assertions;                   /* of struct scenario_results, or NULL */
     const struct bytes *output, *script_output; /* their last output, as it was written */
     const char *again;                          /* the command line of `run` */
 };
@@ -32,5 +34,11 @@ void test_report_write(const char *folder, const struct test_result *r, json_t *
  * "verdict", "engine", "services"}; NULL if the cluster is not that of a `run --report`. failed: the assertions that
  * have failed the script, each with `name` and `is`. A new reference. */
 json_t *test_report_read(const char *folder);
+
+/* Ends the log before the `heal` that `run` has started at this time, because that is no part of the test. Does nothing
+ * if heal_us is 0, or if that command has changed nothing. */
+void test_log_omit_heal(struct events_log *log, int64_t heal_us);
+/* Does the same with the time in the result that test_report_write() has stored, if there is one. */
+void test_report_omit_heal(struct events_log *log, const char *folder);
 
 #endif

@@ -24,7 +24,6 @@
 #include "launcher/terminal/talk.h"
 #include "launcher/testing/output/capture.h"
 #include "launcher/testing/scenario/scenario.h"
-#include "launcher/testing/scenario/script_end.h"
 #include "launcher/testing/scenario/test_report.h"
 #include "launcher/testing/workload/traffic_options.h"
 #include "launcher/tools/run/run_report.h"
@@ -54,8 +53,9 @@ static const char *load;
 static const struct option_row option_rows[] = {
     OPT_NUMBER("n", "N", &given.n, 1, MEMBERS_MOST, "number of servers (default: 3)"),
     OPT_FILE("faults", "SCRIPT", &given.scenario,
-             "run this shell script (with sh -e) to inject faults while COMMAND runs. With this option, COMMAND is "
-             "optional. The script can call pseudo-cluster's commands as shell functions; see SCENARIOS in the manual"),
+             "run this shell script to inject faults while COMMAND runs; - reads standard input. With this option, "
+             "COMMAND is optional. The script can call pseudo-cluster's commands as shell functions. It stops at the "
+             "first command that fails, as with `set -e`; see SCENARIOS in the manual"),
     OPT_TEXT("traffic", "LIST", &load,
              "generate client load while COMMAND runs. LIST sets options of `pseudo-cluster traffic`, such as "
              "reads=90,rate=500"),
@@ -90,21 +90,22 @@ static const struct option_row option_rows[] = {
            "maximum time to wait until all servers serve (default: 30s; 5m with Apache ZooKeeper)"),
     {0}};
 
-/* The processes of the command and of the scenario. The signal handler reads the pids. */
+/* The processes of the command, the scenario and the helpers of `run`. The signal handler reads the pids. */
 static struct run_process {
     volatile sig_atomic_t pid; /* 0 if there is no process or it has exited */
     int exit;
     int64_t began_us, took_us;
     struct capture *capture; /* with --report, while it runs; otherwise NULL */
     struct bytes output;     /* with --report, its last output */
-} command, scenario, traffic;
+} command, scenario, traffic, heal;
 
-static struct script_end script_end; /* empty unless the shell has failed */
+static struct scenario_results results;
 
 static struct sandbox sandbox;
 static json_t *discarded; /* of sandbox_discarded() */
 static bool has_own_terminal;
 static volatile sig_atomic_t is_starting; /* a signal may be older than the processes, so they have not received it */
+static volatile sig_atomic_t is_ending;   /* a signal has asked the command and the scenario to exit */
 static struct service_results services;
 
 /* --- the command and the scenario --- */
@@ -124,6 +125,8 @@ static bool is_from_terminal(const siginfo_t *info)
 static void pass_on(int signal, siginfo_t *info, void *context)
 {
     (void)context;
+    if (signal != SIGUSR1 && signal != SIGUSR2) is_ending = true;
+
     /* `run` has passed this key on already; see capture.c. */
     if (has_own_terminal && info->si_code == SI_USER && info->si_pid == getpid()) return;
     if (is_from_terminal(info) && !is_starting) {
@@ -132,6 +135,7 @@ static void pass_on(int signal, siginfo_t *info, void *context)
     }
     if (command.pid > 0) kill((pid_t)command.pid, signal);
     if (scenario.pid > 0) kill((pid_t)scenario.pid, signal);
+    if (heal.pid > 0 && is_ending) kill((pid_t)heal.pid, signal);
 }
 
 static const int passed[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2};
@@ -192,10 +196,28 @@ static void start_scenario(const struct run_request *w, const char *folder)
     scenario.pid = pid > 0 ? pid : 0;
 }
 
-static void await_jobs(void)
+/* Starts `heal --all` if the script has failed. Without a quorum, a correct client would retry without an end. */
+static void heal_after_failure(const struct run_request *w, const char *folder)
 {
-    struct run_process *jobs[] = {&command, &scenario, &traffic};
-    while (command.pid || scenario.pid) {
+    struct scenario_results so_far = scenario_read(&w->script, folder, scenario.exit);
+    bool has_failed = so_far.exit != EXIT_DONE;
+    scenario_results_free(&so_far);
+    if (!has_failed) return;
+
+    terminal_line(stderr,
+                  "pseudo-cluster: the scenario %s has failed, so `run` removes its faults with `heal --all` and waits "
+                  "for the command. If the command never ends, start it with `spawn` in the scenario, as `explore` "
+                  "does with --service",
+                  w->scenario);
+    if (w->report.formats.html) run_report_ask_why(folder);
+    heal.began_us = clock_us();
+    heal.pid = run_start_own((char *[]){"pseudo-cluster", "heal", "--all", NULL}, "/dev/null");
+}
+
+static void await_jobs(const struct run_request *w, const char *folder)
+{
+    struct run_process *jobs[] = {&command, &scenario, &traffic, &heal};
+    while (command.pid || scenario.pid || heal.pid) {
         int status = 0;
         pid_t pid = child_wait_or_signal(CHILD_ANY, &status);
         assert(pid > 0 || errno == EINTR); /* SIGCHLD has its default action: see process_begin() */
@@ -204,6 +226,7 @@ static void await_jobs(void)
             jobs[i]->pid = 0;
             jobs[i]->exit = child_exit_code(status);
             jobs[i]->took_us = clock_us() - jobs[i]->began_us;
+            if (jobs[i] == &scenario && command.pid && !is_ending) heal_after_failure(w, folder);
         }
     }
 }
@@ -261,9 +284,12 @@ static void run_both(struct run_request *w, const char *folder, struct cluster_h
         return;
     }
 
-    await_jobs();
-    if (w->scenario && scenario.exit) script_end = script_end_read(&w->script, folder, scenario.exit);
-    if (w->scenario && !scenario.exit) scenario.exit = script_check_failures(folder);
+    await_jobs(w, folder);
+    if (w->scenario) {
+        results = scenario_read(&w->script, folder, scenario.exit);
+        scenario.exit = results.exit;
+    }
+    if (results.advice) terminal_line(stderr, "pseudo-cluster: %s", results.advice);
     if (ensemble) end_services(ensemble); /* they can run in the sandbox */
 
     discarded = sandbox_discarded(&sandbox, w->command);
@@ -282,10 +308,6 @@ static const char *other_engine(const struct run_request *w, const struct cluste
 /* Returns the exit code of `run`. */
 static int report(const struct run_request *w, struct cluster_handle *ensemble)
 {
-    const struct script *failed_script = scenario.exit ? &w->script : NULL;
-    json_t *assertions = w->scenario ? scenario_read(ensemble->cluster.dir, failed_script) : NULL;
-    bool ends_with_assertion =
-        scenario_is_unhandled(json_array_get(assertions, json_array_size(assertions) - 1)) && script_end.has_assertion;
     char *skipped = w->scenario && !scenario.exit ? script_skip_reason(ensemble->cluster.dir) : NULL;
     const struct run_process *job = w->command ? &command : &scenario;
     const struct test_result test = {.command = w->command,
@@ -294,10 +316,12 @@ static int report(const struct run_request *w, struct cluster_handle *ensemble)
                                      .took_us = job->took_us,
                                      .script = w->scenario,
                                      .script_exit = scenario.exit,
-                                     .script_end = ends_with_assertion ? NULL : script_end.text,
+                                     .script_failure = results.failure,
+                                     .script_advice = results.advice,
+                                     .heal_us = heal.began_us,
                                      .skipped = skipped,
                                      .engine = other_engine(w, ensemble),
-                                     .assertions = assertions,
+                                     .assertions = results.assertions,
                                      .output = &command.output,
                                      .script_output = &scenario.output,
                                      .again = w->again};
@@ -326,8 +350,7 @@ static int report(const struct run_request *w, struct cluster_handle *ensemble)
 
     int exit = run_report(&outcome, ensemble, &w->report);
     run_outcome_free(&outcome);
-    json_decref(assertions);
-    free(script_end.text);
+    scenario_results_free(&results);
     free(skipped);
     return exit;
 }

@@ -37,7 +37,7 @@ static void add_assertions(struct run_outcome *o, int64_t before_us)
         const json_t *one = json_array_get(o->test->assertions, i);
         const char *name = field_string(one, "name"), *is = field_string(one, "is");
 
-        /* A script succeeds only if it has tested the result of each failed assertion, as in `until assert ...`. */
+        /* If the script has succeeded, a false assertion is that of another program, which has handled it. */
         if (json_is_true(json_object_get(one, "passed")))
             run_outcome_add(o, CHECK_ASSERTION, CHECK_PASSED, name, NULL);
         else if (o->test->script_exit == EXIT_DONE)
@@ -45,12 +45,8 @@ static void add_assertions(struct run_outcome *o, int64_t before_us)
                 o, CHECK_ASSERTION, CHECK_SKIPPED, name,
                 xasprintf("the assertion failed (the actual value is %s), but the fault script continued and succeeded",
                           is));
-        else if (scenario_is_unhandled(one))
-            run_outcome_add(o, CHECK_ASSERTION, CHECK_FAILED, name, xasprintf("it is %s", is));
         else
-            run_outcome_add(
-                o, CHECK_ASSERTION, CHECK_SKIPPED, name,
-                xasprintf("the assertion failed (the actual value is %s), but the fault script continued", is));
+            run_outcome_add(o, CHECK_ASSERTION, CHECK_FAILED, name, xasprintf("it is %s", is));
 
         int64_t at_us = field_number(one, "t", 0);
         o->checks[o->n - 1].took_us = at_us - before_us;
@@ -60,8 +56,8 @@ static void add_assertions(struct run_outcome *o, int64_t before_us)
 
 char *run_script_failure(const struct test_result *test)
 {
-    if (!test->script_end) return xasprintf("exit code %d", test->script_exit);
-    return xasprintf("exit code %d (%s)", test->script_exit, test->script_end);
+    if (!test->script_failure) return xasprintf("exit code %d", test->script_exit);
+    return xasprintf("exit code %d (%s)", test->script_exit, test->script_failure);
 }
 
 static void add_process(struct run_outcome *o, enum check_kind kind, const char *name, int exit, int64_t took_us)

@@ -61,7 +61,7 @@ void run_outcome_add(struct run_outcome *o, enum check_kind kind, enum check_res
                      char *reason);
 void run_outcome_free(struct run_outcome *o);
 
-/* Returns "exit code 1 (line 4: false)" for a failed script, which the caller frees. */
+/* Returns "exit code 5 (line 4: wait znode /a)" for a failed script, which the caller frees. */
 char *run_script_failure(const struct test_result *test);
 /* Returns the exit code of `run`: that of the command if it has failed, else EXIT_FAILED if another check has. */
 int run_outcome_exit(const struct run_outcome *o);

@@ -101,6 +101,7 @@ static void take_events(struct reporting *r, struct cluster_handle *ensemble)
         r->has_log = recorded_read_aside(&r->log, &ensemble->cluster, query, &why);
     }
 
+    test_log_omit_heal(&r->log, test->heal_us);
     const json_t *flushed = r->log.flushed;
     if (FIELD(flushed, result_line, undisturbed)) r->has_log = false;
     if (r->has_log) {
@@ -154,13 +155,25 @@ static json_t *find_verdict(const struct reporting *r, int64_t *expired)
 
 /* --- the formats --- */
 
+static char *why_path(const char *folder)
+{
+    return xasprintf("%s/run/why.txt", folder);
+}
+
+void run_report_ask_why(const char *folder)
+{
+    char *file = why_path(folder);
+    run_own((const char *[]){"pseudo-cluster", "why", NULL}, file);
+    free(file);
+}
+
 /* Appends the answer of `why` about the ensemble, and about a session unless that is 0. Nobody can ask later, because
  * the ensemble is deleted. */
-static void ask_why(struct bytes *answer, const char *folder, int64_t session)
+static void ask_why(struct bytes *answer, const struct reporting *r, int64_t session)
 {
-    char *file = xasprintf("%s/run/why.txt", folder), *id = xasprintf("0x%" PRIx64, (uint64_t)session), *why = NULL;
+    char *file = why_path(r->folder), *id = xasprintf("0x%" PRIx64, (uint64_t)session), *why = NULL;
     if (session) run_own((const char *[]){"pseudo-cluster", "why", id, NULL}, file);
-    run_own((const char *[]){"pseudo-cluster", "why", NULL}, file);
+    if (!r->outcome->test->heal_us) run_report_ask_why(r->folder);
     if (text_file_read(answer, file, &why) != 0) bytes_printf(answer, "%s\n", why);
     free(why);
     free(id);
@@ -175,7 +188,7 @@ static void write_html(const struct reporting *r)
         struct bytes why = {0}, services = {0};
         int64_t expired;
         json_t *verdict = find_verdict(r, &expired);
-        ask_why(&why, r->folder, expired);
+        ask_why(&why, r, expired);
         run_outcome_put_services(&services, r->outcome, "");
         test_report_write(r->folder, r->outcome->test, verdict, &why, bytes_text(&services));
         bytes_free(&services);

@@ -21,4 +21,7 @@ int run_report(struct run_outcome *o, struct cluster_handle *ensemble, const str
  * standard output belongs to the command. Returns the pid; 0 if there is no process, which has been reported. */
 pid_t run_start_own(char **argv, const char *file);
 
+/* Stores the answer of `why` for the web page. Call this before the `heal` that the reports omit. */
+void run_report_ask_why(const char *folder);
+
 #endif

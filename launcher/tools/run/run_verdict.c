@@ -7,6 +7,7 @@
 #include "launcher/history/requests/request_rows.h"
 #include "launcher/page/report.h"
 #include "launcher/protocol/event_line.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/system/exits.h"
 #include "launcher/testing/output/capture.h"
 #include "launcher/testing/output/error_text.h"
@@ -187,16 +188,19 @@ static bool put_script_errors(struct bytes *b, const struct test_result *t)
     const json_t *one;
     json_array_foreach(t->assertions, i, one)
     {
-        if (!scenario_is_unhandled(one)) continue;
+        if (FIELD(one, scenario_check_object, passed)) continue;
         const char *name = field_string(one, "name"), *is = field_string(one, "is");
         bytes_printf(b, "assert %s: %s%s\n", name, *is ? "it is " : "failed", is);
         failed++;
         outages += strncmp(name, "outage", 6) == 0;
     }
 
-    /* If the command has passed, the headline names the end of the script. */
-    if (t->script_end && t->exit) bytes_printf(b, "the script ended at %s\n", t->script_end);
-    if (failed == 0 || is_script_broken(t)) put_last_line(b, t->script_output);
+    /* If the command has passed, the headline names the failure of the script. */
+    if (t->script_failure && t->exit) bytes_printf(b, "the script failed at %s\n", t->script_failure);
+    if (t->script_advice)
+        bytes_printf(b, "%s\n", t->script_advice);
+    else if (failed == 0 || is_script_broken(t))
+        put_last_line(b, t->script_output);
     return failed == 0 || outages < failed;
 }
 

@@ -61,7 +61,7 @@ class Faults(Case):
         self.assertEqual(self.outcome(fault + "\n"), (1, ["failed: " + fault]))
 
     def test_no_request_matches(self):
-        self.assertEqual(self.outcome("drop-reply --timeout 1 || :\n", "-n", "1"), (1, ["failed: drop-reply --timeout 1"]))
+        self.assertEqual(self.outcome("try drop-reply --timeout 1 || :\n", "-n", "1"), (1, ["failed: drop-reply --timeout 1"]))
 
     def test_an_armed_fault_must_strike(self):
         fault = "drop-reply --no-wait --path /a"
@@ -107,12 +107,16 @@ class Faults(Case):
 class Script(Case):
     @harness.slow
     def test_a_fault_fails_where_the_shell_ignores_it(self):
-        for script in ("kill 9 &\nwait\n", "kill 9 | cat\n", "(wait znode /a --timeout 1; kill 1) &\nwait\n"):
+        for script in ("kill 9 &\nwait\n", "kill 9 | cat\n", "(wait znode /a --timeout 1; kill 1) &\nwait\n", "kill 9 || :\n"):
             self.assertEqual(self.outcome(script, "-n", "1"), (1, ["failed: script"]), script)
-        self.assertEqual(self.outcome("kill 9 || :\n", "-n", "1"), (0, []))
 
-    def test_a_tested_assertion_is_no_failure(self):
-        self.assertEqual(self.outcome("if assert serving 9; then false; fi\n", "-n", "1"), (0, ["skipped: serving = 9"]))
+    def test_an_assertion_after_try_is_no_test(self):
+        self.assertEqual(self.outcome("if try assert serving 9; then false; fi\n", "-n", "1"), (0, []))
+
+    def test_an_assertion_of_another_program_fails_only_with_the_script(self):
+        child = "sh -c '! pseudo-cluster assert serving 9'\n"
+        self.assertEqual(self.outcome(child, "-n", "1"), (0, ["skipped: serving = 9"]))
+        self.assertEqual(self.outcome(child + "false\n", "-n", "1"), (1, ["failed: serving = 9", "failed: script"]))
 
     def test_from_a_pipe(self):
         for path in ("-", "/dev/stdin"):

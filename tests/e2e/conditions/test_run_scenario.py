@@ -50,7 +50,7 @@ class Scenario(Case):
         message = suite[0].find("failure").get("message")
         self.assertRegex(message, r"\b2$")
         self.assertEqual(suite[0].find("failure").text, "serving = 3\n" + message)
-        self.assertEqual(suite[1].find("failure").get("message"), "exit code 1")
+        self.assertEqual(suite[1].find("failure").get("message"), "exit code 1 (line 2: assert serving 3)")
 
     @harness.slow
     def test_any_data(self):
@@ -159,7 +159,7 @@ class Shell(Case):
     def test_an_assertion_that_the_shell_ignores(self):
         self.each_shell("assert serving 9 &\nwait\n", 1)
         self.each_shell("assert serving 9 | cat\n", 1)
-        self.each_shell("if assert serving 9; then false; fi\n! assert serving 8\nassert serving 7 || :\n", 0)
+        self.each_shell("if try assert serving 9; then false; fi\n! try assert serving 8\ntry assert serving 7 || :\n", 0)
 
     @harness.slow
     def test_the_script_has_its_own_name(self):

@@ -424,7 +424,7 @@ class TestAsSaved(harness.Case):
         self.assertEqual(self.verb("status")[0], 1)
 
     def test_scenario(self):
-        script = self.write("broken.sh", "if true\nthen\n  wait serving\nfi\nassert 'leader exists' || true\necho fine\n")
+        script = self.write("broken.sh", "if true\nthen\n  wait serving\nfi\ntry assert 'leader exists' || true\necho fine\n")
         as_windows_saves(script)
         status, _, err = run("pseudo-cluster", "run", "-n", "1", "--faults", script)
         self.assertEqual(status, 0, err)

@@ -146,7 +146,7 @@ static void put_head(struct bytes *b, const struct story *s, const char *subject
 
     int leader = story_leader_at(s, at_us);
     if (leader && s->quorum > 1)
-        bytes_printf(b, "wait role %d leader --timeout 50ms >/dev/null 2>&1 || stepdown --to %d\n",
+        bytes_printf(b, "try wait role %d leader --timeout 50ms >/dev/null 2>&1 || stepdown --to %d\n",
                      script_id(s, leader), script_id(s, leader));
     bytes_printf(b, "sleep 2  # the tests start\n");
 }
