@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
@@ -13,6 +14,7 @@
 #include "os/files/file.h"
 #include "os/files/folder.h"
 #include "os/files/text.h"
+#include "wire/proto.h"
 
 #define MARK_SUFFIX ".mark"
 
@@ -157,11 +159,41 @@ static int64_t mark_number(const struct usage_list *mark, int64_t server)
     return 0;
 }
 
+/* Returns where the next reading of a file begins. */
+static off_t *offset_in(struct usage_tail *tail, const char *name)
+{
+    uint64_t key = hash_bytes(0, name, strlen(name));
+    if (!map_get(&tail->offsets, key)) map_put(&tail->offsets, key, xcalloc(1, sizeof(off_t)));
+    return map_get(&tail->offsets, key);
+}
+
+/* A server keeps counting in a record, so the tail stores only its place. */
+struct record_place {
+    int64_t server;
+    off_t offset;
+    size_t size;
+};
+
+static void track_deletion(struct usage_tail *tail, const struct usage_record *r, struct slice text,
+                           struct record_place place)
+{
+    bool has_delete = false;
+    for (struct usage_part part; !has_delete && usage_part_next(&text, r->type, &part);)
+        has_delete = part.type == OP_DELETE;
+    if (!has_delete) return;
+
+    uint64_t key = (uint64_t)r->session;
+    if (!map_get(&tail->deletions_at, key)) map_put(&tail->deletions_at, key, xcalloc(1, sizeof(struct bytes)));
+    bytes_put(map_get(&tail->deletions_at, key), &place, sizeof place);
+}
+
 /* Reads a file of counts with little memory: the requests of a session become one item without a path. It begins at
- * *offset, and moves that behind the last record. Returns 0, or the errno of the failure. */
-static int read_clients(const char *dir, const char *name, off_t *offset, struct usage_list *const lists[USAGE_KINDS])
+ * the position of the tail, and moves that behind the last record. Returns 0, or the errno of the failure. */
+static int read_clients(const char *dir, const char *name, int64_t server, struct usage_tail *tail,
+                        struct usage_list *const lists[USAGE_KINDS])
 {
     enum { STEP = 64 << 10 };
+    off_t *offset = offset_in(tail, name);
     char *path = xasprintf("%s/" USAGE_FOLDER "/%s", dir, name);
     int fd = open(path, O_RDONLY | O_CLOEXEC), error = fd < 0 ? errno : 0;
     free(path);
@@ -177,6 +209,11 @@ static int read_clients(const char *dir, const char *name, off_t *offset, struct
         struct slice rest = bytes_slice(&unread), text;
         if (format < 0) format = counts_format_of(rest);
         while (usage_record_next_in(format, &rest, &r, &text)) {
+            if (r.kind == USAGE_REQUESTS && tail->tracks_deletions) {
+                size_t size = usage_record_size(r.len), before = bytes_waiting(&unread) - (size_t)rest.len - size;
+                track_deletion(tail, &r, text, (struct record_place){server, *offset + (off_t)before, size});
+            }
+
             bool is_repeated = r.kind == USAGE_REQUESTS && map_put(&listed, (uint64_t)r.session, &listed);
             if (r.kind >= USAGE_KINDS || !lists[r.kind] || is_repeated) continue;
 
@@ -215,14 +252,6 @@ void request_counts_merge(struct request_counts *c)
     usage_list_merge(&c->requests);
 }
 
-/* Returns where the next reading of a file begins. */
-static off_t *offset_in(struct usage_tail *tail, const char *name)
-{
-    uint64_t key = hash_bytes(0, name, strlen(name));
-    if (!map_get(&tail->offsets, key)) map_put(&tail->offsets, key, xcalloc(1, sizeof(off_t)));
-    return map_get(&tail->offsets, key);
-}
-
 /* Either mark or tail is NULL. */
 static void read_counts(struct request_counts *c, const char *dir, const struct usage_list *mark,
                         struct usage_tail *tail)
@@ -241,7 +270,7 @@ static void read_counts(struct request_counts *c, const char *dir, const struct 
         int error = 0;
         if (strcmp(suffix, USAGE_COUNTS) == 0 || strcmp(suffix, USAGE_OWN) == 0)
             error = mark ? read_after_mark(dir, files.names[i], NO_SERVER, mark_number(mark, server), lists)
-                         : read_clients(dir, files.names[i], offset_in(tail, files.names[i]), lists);
+                         : read_clients(dir, files.names[i], server, tail, lists);
         if (error || strcmp(suffix, USAGE_UNCOUNTED) == 0)
             usage_list_add(&c->uncounted, (struct usage_item){.server = server});
     }
@@ -260,11 +289,52 @@ void usage_tail_read(struct usage_tail *tail, const char *dir, struct request_co
     read_counts(added, dir, NULL, tail);
 }
 
+struct usage_list usage_tail_deletions(const struct usage_tail *tail, const char *dir, int64_t session)
+{
+    struct usage_list requests = {0};
+    const struct bytes *places = map_get(&tail->deletions_at, (uint64_t)session);
+    struct bytes record = {0};
+    int64_t server = NO_SERVER;
+    int fd = -1;
+    for (size_t at = 0; places && at < places->len; at += sizeof(struct record_place)) {
+        struct record_place place;
+        memcpy(&place, places->data + at, sizeof place);
+        if (place.server != server) {
+            if (fd >= 0) close(fd);
+            char *path = xasprintf("%s/" USAGE_FOLDER "/%" PRId64 USAGE_COUNTS, dir, place.server);
+            fd = open(path, O_RDONLY | O_CLOEXEC);
+            server = place.server;
+            free(path);
+        }
+        if (fd < 0) continue;
+
+        uint8_t *room = bytes_room(&record, place.size);
+        ssize_t n = pread(fd, room, place.size, place.offset);
+        struct usage_record r;
+        struct slice rest = slice_of(room, n > 0 ? (size_t)n : 0), text;
+        if (usage_record_next(&rest, &r, &text))
+            usage_list_add(&requests, (struct usage_item){NO_SERVER, r.session, r.number, r.type, r.flags, text,
+                                                          r.successes, r.error});
+    }
+
+    if (fd >= 0) close(fd);
+    bytes_free(&record);
+    usage_list_merge(&requests);
+    return requests;
+}
+
 void usage_tail_clear(struct usage_tail *tail)
 {
     size_t at = 0;
     for (const struct map_slot *slot; (slot = map_next(&tail->offsets, &at));) free(slot->value);
     map_free(&tail->offsets);
+
+    at = 0;
+    for (const struct map_slot *slot; (slot = map_next(&tail->deletions_at, &at));) {
+        bytes_free(slot->value);
+        free(slot->value);
+    }
+    map_free(&tail->deletions_at);
 }
 
 void request_counts_read_clients(struct request_counts *c, const char *dir)

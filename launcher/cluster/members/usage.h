@@ -73,11 +73,16 @@ bool request_counts_has_exited(const struct request_counts *c, const struct usag
 
 /* A reader's position in the files of running servers. Zero-initialised is the beginning. */
 struct usage_tail {
-    struct map offsets; /* the hash of a file's name -> off_t */
+    struct map offsets;      /* the hash of a file's name -> off_t */
+    bool tracks_deletions;   /* the caller sets it before the first reading, for usage_tail_deletions() */
+    struct map deletions_at; /* session -> struct bytes, with the places of its records that contain a delete */
 };
 
 /* Like request_counts_read_clients(), but reads only the records that have been added since the last call. */
 void usage_tail_read(struct usage_tail *tail, const char *dir, struct request_counts *added);
+/* Returns the merged requests of a session that contain a delete, with their present counts. It reads only these
+ * records, and omits those that usage_tail_read() has not reached. The caller calls usage_list_free(). */
+[[nodiscard]] struct usage_list usage_tail_deletions(const struct usage_tail *tail, const char *dir, int64_t session);
 /* Frees the memory, and returns to the beginning. */
 void usage_tail_clear(struct usage_tail *tail);
 

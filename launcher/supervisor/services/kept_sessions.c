@@ -61,6 +61,12 @@ struct kept_session *kept_session_find(const struct supervisor *s, int64_t sessi
     return s->kept_sessions ? map_get(&s->kept_sessions->by_id, (uint64_t)session) : NULL;
 }
 
+struct usage_list kept_session_deletions(const struct kept_session *session)
+{
+    const struct supervisor *s = session->service->of;
+    return usage_tail_deletions(&s->kept_sessions->tail, s->cluster->dir, session->id);
+}
+
 /* --- one service --- */
 
 void service_sessions_init(struct service *service)
@@ -71,7 +77,7 @@ void service_sessions_init(struct service *service)
     if (service->of->kept_sessions) return;
 
     service->of->kept_sessions = xmalloc(sizeof(struct kept_sessions));
-    *service->of->kept_sessions = (struct kept_sessions){.buffered = json_array()};
+    *service->of->kept_sessions = (struct kept_sessions){.tail.tracks_deletions = true, .buffered = json_array()};
 }
 
 void service_sessions_free(struct service *service)

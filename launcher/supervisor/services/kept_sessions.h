@@ -8,6 +8,7 @@
 #define LAUNCHER_KEPT_SESSIONS_H
 
 #include "base/list.h"
+#include "launcher/cluster/members/usage.h"
 #include "launcher/protocol/event_line.h"
 
 struct service;
@@ -48,6 +49,8 @@ void kept_sessions_take_event(struct supervisor *s, const struct event_line *eve
 void kept_sessions_update(struct supervisor *s);
 /* Returns NULL if no service had this session at the last update. */
 struct kept_session *kept_session_find(const struct supervisor *s, int64_t session);
+/* Returns the result of usage_tail_deletions() for the records up to the last update. */
+[[nodiscard]] struct usage_list kept_session_deletions(const struct kept_session *session);
 /* Copies the records about the sessions of services. The caller then deletes USAGE_FOLDER, while no server runs. */
 void kept_sessions_save_counts(struct supervisor *s);
 

@@ -126,11 +126,9 @@ static struct seen_znode *znodes_of(const struct supervisor *s, const json_t *re
 }
 
 /* Sets `has_released` for the znodes of one session, from the requests that the servers have counted. */
-static void find_releases(const struct supervisor *s, struct seen_znode *znodes, size_t n)
+static void find_releases(const struct kept_session *session, struct seen_znode *znodes, size_t n)
 {
-    struct request_counts counts;
-    request_counts_read(&counts, s->cluster->dir);
-    const struct usage_list requests = usage_list_of(&counts.requests, znodes->session);
+    struct usage_list requests = kept_session_deletions(session);
     usage_each(request, &requests) {
         struct usage_part part;
         for (struct slice rest = request->text; usage_part_next(&rest, request->type, &part);) {
@@ -150,7 +148,7 @@ static void find_releases(const struct supervisor *s, struct seen_znode *znodes,
             free(deleted);
         }
     }
-    request_counts_free(&counts);
+    usage_list_free(&requests);
 }
 
 static void step(struct service *service, const struct znode_reading *reading)
@@ -168,7 +166,7 @@ static void take_expiry(const struct kept_session *session, const json_t *report
     const struct event_line last = last_event_of(session, TRACE_SESSION_LEFT, TRACE_SESSION_LEFT);
     expiry.disconnected_us = expiry.at_us - (FIELD(report, ephemerals_report, silent_ms) * US_PER_MS);
     if (last.kind == TRACE_SESSION_LEFT && last.at_us < expiry.disconnected_us) expiry.disconnected_us = last.at_us;
-    if (znode_reading_has_young(&expiry)) find_releases(service->of, znodes, expiry.n);
+    if (znode_reading_has_young(&expiry)) find_releases(session, znodes, expiry.n);
 
     /* The session can have ended the previous comparison, because it had all znodes again. */
     if (is_open(service)) step(service, &expiry);
