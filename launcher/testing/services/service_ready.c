@@ -52,6 +52,7 @@ struct readiness {
 
     bool has_other_servers; /* they record no session, so a brief one can be missed */
     bool is_blind;          /* the processes of sessions are unknown */
+    bool has_any_session;   /* any client has opened a session meanwhile, even a command of the launcher */
     char *unlisted;         /* the error if a server has not listed its clients at the last poll, or NULL */
     char *foreign;          /* names a process outside of the service that has opened a session meanwhile, or NULL */
 };
@@ -121,6 +122,7 @@ void ready_list_sessions(struct map *earlier, struct cluster_handle *ensemble)
     struct client_census c;
     census_read(&c, ensemble);
     usage_each(item, &c.sessions.live) census_add(&c, item->session, 0);
+    usage_each(item, &c.counts.own) map_put(&c.pids, (uint64_t)item->session, (void *)1);
     *earlier = c.pids;
     c.pids = (struct map){0};
     census_free(&c);
@@ -158,12 +160,16 @@ static void look_at_sessions(struct readiness *r, const struct client_census *c)
     struct client_processes own =
         client_processes_find((struct client_word){CLIENT_BY_PROCESS, keeper}, &c->sessions, &c->counts);
 
+    const struct map *earlier = r->crashed.count ? &r->crashed : r->wait->earlier;
+    usage_each(item, &c->counts.own) r->has_any_session |= !map_get(earlier, (uint64_t)item->session);
+
     bool has_session = false;
     uint64_t digest = 0;
     size_t at = 0;
     for (const struct map_slot *slot; (slot = map_next(&c->pids, &at));) {
         int64_t session = (int64_t)slot->key, pid = (int64_t)(uintptr_t)slot->value;
-        const void *before = map_get(r->crashed.count ? &r->crashed : r->wait->earlier, slot->key);
+        const void *before = map_get(earlier, slot->key);
+        r->has_any_session |= !before;
         bool is_known = pid > 1;
         if (is_known && !client_processes_contain(&own, pid, "")) {
             if (!before && !r->foreign) r->foreign = process_text(c, pid);
@@ -298,13 +304,15 @@ static void report_end(struct readiness *r, json_t *end)
     service_check_clear(&r->check);
     if (has_finished && r->has_check) service_check_once(&r->check, &r->ensemble->cluster, r->wait->id, r->until_us);
 
-    /* A program that has printed its usage looks like a finished job, unless it has had a session or has a check. */
+    /* A program that has printed its usage looks like a finished job, unless it has had a session or has a check.
+     * A session of any process suffices, because a job can write through `import` or a proxy. */
     bool lacks_session = !r->first_session_us && !r->condition.parsed && r->needs_session;
-    bool has_done_nothing = has_finished && lacks_session && !r->has_check && !r->is_blind;
+    bool has_done_nothing = has_finished && lacks_session && !r->has_check && !r->is_blind && !r->has_any_session;
 
     if (has_finished && !has_done_nothing && r->check.state != HEALTH_FAILED) {
         if (lacks_session && !r->has_other_servers)
-            talk_warning(NULL, "%s, and has had no session. If that is intended, use --lazy", bytes_text(&b));
+            talk_warning(NULL, "%s, and has had no session%s. If that is intended, use --lazy", bytes_text(&b),
+                         r->has_any_session ? " of its own, although a session has opened meanwhile" : "");
         add_note(end, &b);
     } else {
         /* The shell's codes for a missing program also cover a missing interpreter. */

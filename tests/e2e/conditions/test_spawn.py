@@ -73,6 +73,19 @@ class Start(Case):
         self.spawn("b", (program("pseudo-cluster"), "cli", "ls", "/"))
         self.assert_green()
 
+    def test_a_session_outside_the_service_turns_that_failure_into_a_warning(self):
+        pathlib.Path(self.folder, "seed.json").write_text('{"/a": "x"}')
+        self.assertIn("--lazy", self.fails(0, "spawn seed --", program("pseudo-cluster"), "import", "seed.json"))
+        self.fails(1, "spawn a -- true")  # the session of `import` is older
+
+        job = "touch began; until test -e ended; do sleep 0.02; done"
+        with subprocess.Popen([program("pseudo-cluster"), "-C", self.at, "spawn", "b", "--", "sh", "-c", job], cwd=self.folder,
+                              stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as spawn:
+            wait_for("the job", pathlib.Path(self.folder, "began").exists)
+            self.do("cli ls /")
+            pathlib.Path(self.folder, "ended").touch()
+            self.assertEqual(("--lazy" in spawn.communicate()[1], spawn.returncode), (True, 0))
+
     def test_wrong_commands(self):
         pathlib.Path(self.folder, "plain").write_text("")
         for code, words in ((127, "a -- no-such-program"), (127, "a --lazy -- ./none"), (126, "a -- ./plain"), (2, "a/b -- true"), (2, "a true"),
