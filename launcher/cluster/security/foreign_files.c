@@ -1,8 +1,9 @@
 /* Finds the files in `security` that the launcher has not made.
  *
  * The evidence is the record of created files (records/made.h). That record is lost with run/, and omits a folder
- * behind a link. So a set of files is also ours if its first file is missing from the record, but has our name in its
- * content.
+ * behind a link. So a file is also ours if the folder lists it (written_files.h). The list lacks the files of earlier
+ * releases and of the programs of Kerberos. So a set of files is ours if its first file is missing from the record, but
+ * has our name in its content.
  */
 #include "launcher/cluster/security/foreign_files.h"
 
@@ -13,6 +14,7 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/security/kerberos.h"
 #include "launcher/cluster/security/security.h"
+#include "launcher/cluster/security/written_files.h"
 #include "launcher/cluster/setup/records/made.h"
 #include "os/files/folder.h"
 #include "os/files/text.h"
@@ -61,7 +63,7 @@ static bool is_of_other_server(const struct cluster *c, const char *name)
     return true;
 }
 
-/* Appends the paths of the files that match one of the patterns, and that the record lacks. */
+/* Appends the paths of the files that match one of the patterns, and that the record and the list lack. */
 static void put_unrecorded(struct bytes *b, const struct cluster *c, const struct made_record *record,
                            const char *patterns)
 {
@@ -72,7 +74,8 @@ static void put_unrecorded(struct bytes *b, const struct cluster *c, const struc
         while (rest && !matches) matches = file_name_matches(strsep(&rest, " "), files.names[i]);
         free(copy);
 
-        if (matches && !is_of_other_server(c, files.names[i]) && !is_recorded(record, files.names[i]))
+        if (!matches || is_of_other_server(c, files.names[i])) continue;
+        if (!is_recorded(record, files.names[i]) && !written_files_contain(files.names[i]))
             bytes_printf(b, "%s" SECURITY_FOLDER "/%s", b->len ? ", " : "", files.names[i]);
     }
     folder_list_free(&files);
@@ -107,7 +110,7 @@ bool foreign_files_check(const struct cluster *c, char **why)
 bool certificate_is_ours(const char *name)
 {
     struct made_record record = made_read(".");
-    bool is = is_recorded(&record, name) || has_unrecorded_authority(&record);
+    bool is = is_recorded(&record, name) || written_files_contain(name) || has_unrecorded_authority(&record);
     made_free(&record);
     return is;
 }

@@ -17,6 +17,7 @@
 #include "client/shell/terminal.h"
 #include "launcher/cluster/network/hostnames.h"
 #include "launcher/cluster/security/foreign_files.h"
+#include "launcher/cluster/security/written_files.h"
 #include "launcher/cluster/setup/records/made.h"
 #include "os/files/remedy.h"
 #include "os/files/text.h"
@@ -36,6 +37,7 @@ static bool put_file(const char *name, struct slice content, mode_t mode, char *
     made_expect(".", path);
     bool ok = file_replace(path, content.p, (size_t)content.len, mode);
     if (!ok) *why = xasprintf("cannot write %s: %s; %s", path, strerror(errno), file_remedy(errno));
+    if (ok) written_files_add(name, content);
     free(path);
     return ok;
 }

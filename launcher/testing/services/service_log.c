@@ -12,6 +12,7 @@
 #include "launcher/cluster/setup/records/made.h"
 #include "launcher/cluster/setup/records/modes.h"
 #include "launcher/protocol/services.h"
+#include "launcher/system/inside.h"
 #include "launcher/testing/services/service_excerpt.h"
 #include "os/files/remedy.h"
 
@@ -29,15 +30,20 @@ enum {
 bool service_log_open(struct service_log *log, const char *dir, const char *service, char **why)
 {
     char *name = xasprintf(SERVICE_LOG, service), *path = xasprintf("%s/%s", dir, name);
+    char *inside = path_inside(dir, name);
+    bool is_new_outside = !inside && access(path, F_OK) != 0;
+    free(inside);
+
     made_expect(dir, name);
     *log = (struct service_log){.fd = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, PRIVATE_FILE)};
     if (log->fd >= 0) fchmod(log->fd, PRIVATE_FILE); /* the file of an earlier service can have another mode */
     if (log->fd < 0) *why = xasprintf("cannot write %s: %s; %s", path, strerror(errno), file_remedy(errno));
+    if (log->fd >= 0 && is_new_outside) made_note(dir, MADE_LOG, name);
 
     off_t size = log->fd >= 0 ? lseek(log->fd, 0, SEEK_END) : 0;
     if (size > 0) {
         struct made_record record = made_read(dir);
-        if (!made_is(&record, dir, MADE_FILE, name)) log->start = size;
+        if (!made_is(&record, dir, MADE_FILE, name) && !made_is(&record, dir, MADE_LOG, name)) log->start = size;
         made_free(&record);
     }
     free(path);

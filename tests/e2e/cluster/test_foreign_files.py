@@ -1,8 +1,11 @@
 """In the cluster's folder, commands replace or empty only the files that they have made."""
 
+import hashlib
+import json
 import pathlib
 import shutil
 
+import certs
 import launcher_case
 from ensemble import wait_for
 
@@ -44,6 +47,53 @@ class ForeignFiles(launcher_case.Case):
             self.ok(self.at, "up", "1", "--fast", "--tls", "--sasl")
             self.ok(self.at, "down")
             shutil.rmtree(self.top / "run")
+
+    def adopt_authority(self):
+        """Puts an authority of the user into security/."""
+        certs.openssl("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=mine",
+                      "-keyout", str(self.top / "security/ca.key"), "-out", str(self.top / "security/ca.pem"))
+
+    def link_outside(self, name):
+        outside = pathlib.Path(self.folder, "outside")
+        outside.mkdir()
+        self.top.mkdir(exist_ok=True)
+        (self.top / name).symlink_to(outside)
+        return outside
+
+    def test_our_certificates_of_the_users_authority_are_recognised_without_the_record(self):
+        (self.top / "security").mkdir(parents=True)
+        self.adopt_authority()
+        for _ in range(2):
+            self.ok(self.at, "up", "1", "--fast", "--tls")
+            self.ok(self.at, "down")
+            shutil.rmtree(self.top / "run")
+
+        listed = json.loads((self.top / "security/pseudo-cluster-files.json").read_text())
+        digest = hashlib.sha256((self.top / "security/zoo1.pem").read_bytes()).hexdigest()
+        self.assertEqual((listed["format"], listed["files"]["zoo1.pem"], "ca.key" in listed["files"]), (1, digest, False))
+
+        mine = self.write("security/zoo1.pem")
+        self.assertEqual((self.pc(self.at, "up", "1", "--fast", "--tls")[0], mine.read_text()), (4, "mine\n"))
+
+    def test_our_certificates_are_recognised_behind_a_link(self):
+        outside = self.link_outside("security")
+        self.adopt_authority()
+        for _ in range(2):
+            self.ok(self.at, "up", "1", "--fast", "--tls")
+            files = sorted(outside.iterdir())
+            self.ok(self.at, "down", "--clean")
+            self.assertEqual(sorted(outside.iterdir()), files)
+
+    def test_spawn_empties_its_own_log_behind_a_link_until_the_record_is_deleted(self):
+        log = self.link_outside("logs") / "service-a.log"
+        for words, expected in (("one", "two"), "two\n"), (("three",), "two\nthree\n"):
+            self.ok(self.at, "up", "1", "--fast")
+            for word in words:
+                self.ok(self.at, "spawn", "a", "--lazy", "--", "sh", "-c", f"echo {word}; exec sleep 100")
+                wait_for("the output", lambda word=word: word in log.read_text())
+                self.ok(self.at, "kill", "service:a")
+            self.ok(self.at, "down", "--clean")
+            self.assertEqual(log.read_text(), expected)
 
     def test_remove_keeps_a_certificate_of_the_user(self):
         mine = self.write("security/zoo3.pem")

@@ -102,7 +102,7 @@ void cleaning_choose(struct cleaning *w)
     w->targets = xcalloc(w->record.n + 1, sizeof *w->targets);
     for (size_t i = 0; i < w->record.n; i++) {
         const struct made_entry *e = &w->record.entries[i];
-        if (e->kind == MADE_APACHE) continue;
+        if (e->kind == MADE_APACHE || e->kind == MADE_LOG) continue;
         if (e->kind == MADE_BY_USER || strcmp(e->name, run_entry.name) == 0 || is_adopted(w, e)) continue;
         w->targets[w->n++] = (struct target){e, cluster_path(&w->last, e->name)};
     }

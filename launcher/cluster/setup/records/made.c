@@ -28,7 +28,7 @@
 
 static const char *const kind_names[MADE_KINDS] = {
     [MADE_FOLDER] = "folder", [MADE_DATA] = "data",    [MADE_FILLED] = "filled", [MADE_FILE] = "file",
-    [MADE_ONCE] = "once",     [MADE_BY_USER] = "user", [MADE_APACHE] = "apache",
+    [MADE_ONCE] = "once",     [MADE_BY_USER] = "user", [MADE_APACHE] = "apache", [MADE_LOG] = "log",
 };
 
 static char *path_of(const char *dir, const char *name)
@@ -189,7 +189,8 @@ void made_note_origins(const char *dir, const struct made_record *earlier)
 
 void made_note(const char *dir, enum made_kind kind, const char *path)
 {
-    bool may_be_outside = (kind == MADE_FOLDER || kind == MADE_DATA || kind == MADE_ONCE) && made_covers(dir, path);
+    bool is_for_outside = kind == MADE_FOLDER || kind == MADE_DATA || kind == MADE_ONCE || kind == MADE_LOG;
+    bool may_be_outside = is_for_outside && made_covers(dir, path);
     struct made_entry e = {kind, may_be_outside ? path_resolved(dir, path) : path_inside(dir, path)};
     if (e.name) made_note_again(dir, &e);
     free(e.name);

@@ -32,6 +32,7 @@ enum made_kind {
     MADE_ONCE,    /* a file that is never rewritten: myid */
     MADE_BY_USER, /* run/, or a file in it, that existed before the record */
     MADE_APACHE,  /* a version-2 in which this cluster has run Apache ZooKeeper; alone, it permits no deletion */
+    MADE_LOG,     /* the log of a service behind a link that leaves the cluster's folder; it permits no deletion */
     MADE_KINDS
 };
 
@@ -64,7 +65,7 @@ void made_open(const char *dir);
  * recorded, because the user's configurations share them with the user's own installation. */
 bool made_covers(const char *dir, const char *path);
 /* Records a path that the caller has just created. The entry replaces an earlier one for that path. Behind a link that
- * leaves `dir`, only data folders, their parents and their myid are recorded. */
+ * leaves `dir`, only data folders, their parents, their myid and MADE_LOG are recorded. */
 void made_note(const char *dir, enum made_kind kind, const char *path);
 /* Records that Apache's files in this data folder belong to the cluster. */
 void made_note_apache(const char *dir, const char *folder);
