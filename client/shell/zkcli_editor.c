@@ -110,6 +110,7 @@ static void bind_keys(EditLine *line)
                 {"\\e[1;5D", "ed-prev-word"},  {"\\e[5D", "ed-prev-word"},       {"\\e\\e[D", "ed-prev-word"},
                 {"^W", "ed-delete-prev-word"}, {"\\e[2~", "em-toggle-overwrite"}};
     el_set(line, EL_ADDFN, "zkcli-complete", "complete a command or a path", complete);
+    el_set(line, EL_ADDFN, "rl_complete", "complete a command or a path", complete); /* its usual name in ~/.editrc */
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) el_set(line, EL_BIND, keys[i].key, keys[i].function, NULL);
 }
 

@@ -740,6 +740,16 @@ class AtATerminal(harness.Case):
         self.assertEqual(t.end(), 0)
 
     @edits_lines
+    def test_editrc_can_bind_the_completion_by_its_usual_name(self):
+        with tempfile.NamedTemporaryFile("w") as editrc:
+            editrc.write('bind -v\nbind "^I" rl_complete\n')
+            editrc.flush()
+            t = self.terminal(self.one().hosts, env={"EDITRC": editrc.name})
+            t.see(r"CONNECTED\) 0\] ")
+        t.type("getAll\t")
+        t.see(r"getAllChildrenNumber ")
+
+    @edits_lines
     def test_long_lines(self):
         ens = self.one()
         t = self.terminal(ens.hosts, env={"LC_ALL": "C.UTF-8"})
