@@ -12,7 +12,7 @@
 
 /* Raise it if a command needs something that the supervisor, the keeper or the servers of the last release lack: a
  * request, a field, an event, or the format of a file in run/. */
-enum { PROTOCOL_NUMBER = 2 };
+enum { PROTOCOL_NUMBER = 3 };
 
 /* Contains the number and the supervisor's pid. */
 #define PROTOCOL_PATH "run/protocol"

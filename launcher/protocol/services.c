@@ -80,6 +80,9 @@ void service_drop_private_fields(json_t *service)
     json_object_del(service, FIELD_KEY(status_service, had_unknown));
     json_object_del(service, FIELD_KEY(status_service, shared));
     json_object_del(service, FIELD_KEY(status_service, check_failed));
+    json_object_del(service, FIELD_KEY(status_service, check_passed_us));
+    json_object_del(service, FIELD_KEY(status_service, lasting_failure));
+    json_object_del(service, FIELD_KEY(status_service, lasting_failure_us));
     json_object_del(service, FIELD_KEY(status_service, final_reset_us));
 }
 

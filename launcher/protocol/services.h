@@ -60,6 +60,9 @@ struct status_service {
     bool had_unknown;           /* `reset` has deleted a session whose process was unknown */
     bool shared;                /* it has outlived the end of a test */
     bool check_failed;          /* its last check has failed */
+    int64_t check_passed_us;    /* the start of its last check that has succeeded, or 0 */
+    json_t *lasting_failure;    /* the struct health_result of a check that has failed between a fault and `reset` */
+    int64_t lasting_failure_us; /* the time of that failure */
     int64_t final_reset_us;     /* if it is not shared, and the last commands were `reset`: the time of the first one */
 };
 /* Removes the fields that the status does not have. */

@@ -88,6 +88,13 @@ void service_mark_reported(struct service *service, int64_t exited_us)
     }
 }
 
+void service_mark_lasting_failure(struct service *service, const json_t *result)
+{
+    if (service->lasting_failure) return;
+    service->lasting_failure = json_deep_copy(result);
+    service->lasting_failure_us = clock_us();
+}
+
 static void record_signal(struct service *service, enum service_change change, const char *signal,
                           enum service_state state)
 {
@@ -148,6 +155,7 @@ static void take_report(struct service *service, const json_t *report)
     if (is_awaited_result && !service->health_result) {
         service->health_result = json_deep_copy(report);
         service->has_failed_check = FIELD_OR(report, health_result, exit, EXIT_FAILED) != EXIT_DONE;
+        if (!service->has_failed_check) service->check_passed_us = service->check_began_us;
     }
 
     if (service_change_of(report) == CHANGE_REFUSED) take_refusal(service, report);
@@ -249,6 +257,7 @@ void service_begin_check(struct service *service, int64_t until_us)
 {
     send_order(service, ORDER_CHECK, OBJECT(keeper_line, (until_us, until_us)));
     service->check = service->serial;
+    service->check_began_us = clock_us();
 }
 
 void service_end_check(struct service *service)
@@ -311,6 +320,7 @@ void service_remove(struct service *service)
     json_decref(service->request);
     json_decref(service->events);
     json_decref(service->health_result);
+    json_decref(service->lasting_failure);
     free(service);
 }
 

@@ -42,6 +42,9 @@ struct service {
     bool is_shared;   /* it has outlived the end of a test */
 
     bool has_failed_check; /* the last check that has a result has failed */
+    int64_t check_began_us;                      /* of the last check */
+    int64_t check_passed_us, lasting_failure_us; /* see struct status_service */
+    json_t *lasting_failure;
 
     int64_t final_reset_us; /* if the last commands were `reset`: the time of the first one; else 0 */
 };
@@ -84,6 +87,8 @@ void service_revert_after(struct service *service, int64_t ms);
 void service_mark(struct service *service, enum service_change change);
 /* Records that a command has reported the exit at this time. */
 void service_mark_reported(struct service *service, int64_t exited_us);
+/* Keeps a copy of the struct health_result of a failed check for each later verdict, unless there is one already. */
+void service_mark_lasting_failure(struct service *service, const json_t *result);
 
 /* Records that the last command was `reset` at this time, or with 0 that it was another one. */
 void services_set_final_reset(struct supervisor *s, int64_t at_us);

@@ -5,8 +5,10 @@
 
 #include "launcher/supervisor/cluster_handle.h"
 
-/* Repeats each check until it succeeds, for at most 3 s. It omits shared services, and those whose check the verdict
- * would omit. It prints nothing, and does nothing if the cluster is down. */
+/* Repeats each check until it succeeds. If the service has met a fault since its last successful check, and no fault is
+ * active, the check gets the time of the verdict, and its failure lasts (rule 9). Otherwise it gets at most 3 s, and a
+ * shared service is omitted. So is each service whose check the verdict would omit. It prints only its progress, and
+ * does nothing if the cluster is down. */
 void services_check_before_reset(struct cluster_handle *ensemble);
 
 #endif

@@ -72,7 +72,8 @@ static void find_faults(struct service_evidence *e)
         }
         if (incident_is_fault(incident))
             e->faults.all[e->faults.n++] =
-                (struct test_fault){incident->at_us, fault_name(incident, log), .is_detected = is_detected(incident)};
+                (struct test_fault){incident->at_us, fault_name(incident, log), .is_detected = is_detected(incident),
+                                    .is_lose_data = strcmp(incident->kind, "lose-data") == 0};
     }
     incidents_free(&in);
 

@@ -297,6 +297,23 @@ static struct service_verdict judge_state(const struct service_facts *f, const s
 
 /* --- the check --- */
 
+int64_t service_check_allowed_ms(const struct service_facts *facts)
+{
+    int64_t ms = allowed_ms(facts, NULL);
+    for (size_t i = 0; i < facts->n_sessions; i++) ms = later(ms, facts->sessions[i].timeout_ms);
+    return ms;
+}
+
+const struct test_fault *service_unchecked_fault(const struct service_facts *facts, int64_t at_us)
+{
+    const struct test_fault *fault = test_fault_before(facts->faults, at_us);
+    while (fault && fault->is_lose_data) fault = fault > facts->faults->all ? fault - 1 : NULL;
+
+    int64_t since_us = later(FIELD(facts->service, status_service, check_passed_us),
+                             FIELD(facts->service, status_service, spawned_us));
+    return fault && !fault->is_reset && fault->at_us >= since_us ? fault : NULL;
+}
+
 /* Applies rule 6 to a service that has passed the others. */
 static struct service_verdict judge_check(const struct service_facts *f, struct service_watch *watch)
 {
@@ -309,8 +326,7 @@ static struct service_verdict judge_check(const struct service_facts *f, struct 
     if (f->access == ACCESS_BLOCKED || f->has_blocked_process) return watch_blocked(f, watch);
     watch->blocked_us = 0;
 
-    struct service_verdict v = {FINDING_CHECKING, .allowed_ms = allowed_ms(f, NULL)};
-    for (size_t i = 0; i < f->n_sessions; i++) v.allowed_ms = later(v.allowed_ms, f->sessions[i].timeout_ms);
+    struct service_verdict v = {FINDING_CHECKING, .allowed_ms = service_check_allowed_ms(f)};
     v.check_until_us = limit_us(watch, v.allowed_ms);
     if (f->check == HEALTH_PENDING) return v;
 
@@ -329,6 +345,11 @@ struct service_verdict service_judge(const struct service_facts *facts, struct s
     struct start start = {0};
     struct service_verdict v = judge_exits(facts, &start);
     if (v.finding != FINDING_PASSED || watch->only_exits) return v;
+
+    int64_t failed_us = FIELD(facts->service, status_service, lasting_failure_us);
+    if (failed_us)
+        return (struct service_verdict){FINDING_CHECK_FAILED, .is_final = true,
+                                        .fault = test_fault_before(facts->faults, failed_us)};
 
     bool is_late = watch->until_us && facts->at_us >= watch->until_us;
     if (facts->awaits_for) *watch = (struct service_watch){.since_us = facts->at_us, .until_us = watch->until_us};

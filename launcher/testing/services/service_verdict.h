@@ -14,6 +14,7 @@
  * 8. A reset is a fault that cuts all sessions. If it is the last command of a test, the services of that test are
  *    judged only by the earlier faults and by crashes. Their data are gone, so their check runs only if it has
  *    failed before that reset (check_before_reset.h).
+ * 9. A check that has failed for its whole time between a fault and a reset remains a failure.
  *
  * All times are by the clock of events. */
 #ifndef LAUNCHER_SERVICE_VERDICT_H
@@ -30,6 +31,7 @@ struct test_fault {
 
     bool is_detected; /* no command has caused it, so at_us can be later than its effect */
     bool is_reset;    /* `reset`, or an `import` that restarts the servers */
+    bool is_lose_data;
 };
 
 /* The faults of the present run, the oldest first. */
@@ -141,6 +143,11 @@ struct service_verdict {
 /* Judges a service, and updates *watch. The result borrows from the facts. */
 struct service_verdict service_judge(const struct service_facts *facts, struct service_watch *watch);
 bool service_verdict_fails(const struct service_verdict *verdict);
+/* Returns the default time for the check, in ms. */
+int64_t service_check_allowed_ms(const struct service_facts *facts);
+/* Returns the last fault other than `lose-data` between the last successful check and a time. Returns NULL if there is
+ * none, or if a reset has followed it. */
+const struct test_fault *service_unchecked_fault(const struct service_facts *facts, int64_t at_us);
 
 /* What --restart remembers. The caller sets killed_us, and may reset both numbers. */
 struct restart_count {

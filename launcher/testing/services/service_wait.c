@@ -90,8 +90,11 @@ static void put_failed_check(struct bytes *b, const json_t *service, const struc
     if (v->fault) bytes_printf(b, " after %s", v->fault->name);
     bytes_printf(b, ": ");
     service_check_put_failure(b, check);
-    bytes_printf(b, "\nThe service %s.",
-                 service_state_of(service) == SERVICE_EXITED ? "has exited with 0" : "is running");
+    if (FIELD(service, status_service, lasting_failure))
+        bytes_printf(b, "\nThat check ran before a `reset`, which does not excuse the failure.");
+    else
+        bytes_printf(b, "\nThe service %s.",
+                     service_state_of(service) == SERVICE_EXITED ? "has exited with 0" : "is running");
     service_put_output(b, service, NULL);
 }
 
@@ -134,12 +137,15 @@ static bool judge_one(struct judging *j, size_t at, struct service_evidence *e, 
     else if (v.finding != FINDING_PASSED && v.finding != FINDING_CHECK_FAILED)
         service_check_clear(&one->check);
 
+    const struct service_check lasting = {HEALTH_FAILED, .result = FIELD(service, status_service, lasting_failure)};
+    const struct service_check *check = lasting.result ? &lasting : &one->check;
+
     bool is_final = v.is_final || v.has_timed_out;
     int exit = v.has_timed_out ? EXIT_TIMEOUT : EXIT_DONE;
     if (service_verdict_fails(&v)) exit = EXIT_FAILED;
-    if (is_final) set_result(&j->results.all[at], v.finding, exit, verdict_text(service, &v, &one->check, e->problem));
+    if (is_final) set_result(&j->results.all[at], v.finding, exit, verdict_text(service, &v, check, e->problem));
     if (exit != EXIT_DONE && !j->results.all[at].output) {
-        const char *of_check = FIELD(one->check.result, health_result, output);
+        const char *of_check = FIELD(check->result, health_result, output);
         j->results.all[at].output =
             xstrdup(v.finding == FINDING_CHECK_FAILED ? of_check : FIELD(v.exit, TRACE_SERVICE, output));
     }

@@ -102,6 +102,47 @@ class Check(Case):
         self.assertIn("exited with 7", self.fails(1, "heal --armed"))
 
 
+class BeforeReset(Case):
+    """In each test, the check fails before `reset`, and succeeds after it."""
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.works = pathlib.Path(self.folder, "works")
+        self.works.touch()
+        self.spawn("a", IDLE, "--lazy", "--check", WORKS)
+
+    def repair_by_reset(self) -> None:
+        self.works.unlink()
+        self.do("reset")
+        self.works.touch()
+
+    @harness.slow
+    def test_a_failure_after_a_fault_stays(self) -> None:
+        self.do("heal --armed --defer module")
+        self.do("heal --armed")
+        self.spawn("b", IDLE, "--lazy", "--check", WORKS)
+        self.do("restart 1")
+        self.repair_by_reset()
+        self.do("reset")
+        self.assertRegex(self.fails(1, "heal --armed"), r"(?s)service b .*`restart 1`.*\| no file")
+        self.assertRegex(self.fails(1, "wait services"), r"(?s)service a .*`restart 1`.*\| no file")
+
+    @harness.slow
+    def test_a_failure_without_such_a_fault_does_not_stay(self) -> None:
+        for commands in [], ["restart 1", "wait services"], ["slow-clients 1 --delay 1ms"], ["lose-data 1"]:
+            with self.subTest(commands):
+                for command in commands:
+                    self.do(command)
+                self.repair_by_reset()
+                self.assert_green()
+
+    def test_a_fault_before_an_earlier_reset_is_ignored(self) -> None:
+        self.do("kill 1")
+        self.do("reset")
+        self.repair_by_reset()
+        self.assert_green()
+
+
 class Input(Case):
     def test_only_the_option_keeps_it_open(self) -> None:
         script = "import select; print(len(select.select([0], [], [], 0)[0]))"

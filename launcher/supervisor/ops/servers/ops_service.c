@@ -5,7 +5,8 @@
  *   services        lists all services with their events, after each keeper has reported its exits
  *   reset-restarts  does the same, after each keeper has reset the count of --restart
  *   end-services    ends services, and lists them for the last time
- *   mark-service    records that a service is ready, that a fault prevents its session, or that its exit was reported
+ *   mark-service    records that a service is ready, that a fault prevents its session, that its exit was reported,
+ *                   or that its check has failed between a fault and `reset`
  *   kept-sessions   lists the evidence about the sessions of all services (services/kept_sessions.h)
  *   test-continues  records a `wait` or `assert` about clients or znodes, so that no earlier `reset` is final
  *   check-service   runs the check of a service once. The check is cancelled if the command leaves */
@@ -261,6 +262,9 @@ static bool listing_done(struct op *o)
         FIELDS_SET(row, status_service, (had_unknown, service->sessions.has_unknown), (shared, service->is_shared),
                    (check_failed, service->has_failed_check),
                    (final_reset_us, service->is_shared ? 0 : service->final_reset_us));
+        FIELDS_SET(row, status_service, (check_passed_us, service->check_passed_us),
+                   (lasting_failure, json_incref(service->lasting_failure)),
+                   (lasting_failure_us, service->lasting_failure_us));
         FIELD_SET(row, status_service, znode_history, lost_znodes_history(service));
         json_array_append_new(all, row);
         if (is_final(o) && !service->keeper) service_remove(service);
@@ -300,6 +304,10 @@ static bool begin_mark(struct op *o, const json_t *request)
     struct service *service = service_by_id(o->supervisor, FIELD(request, mark_service_request, id));
     if (service && FIELD(request, mark_service_request, reported_us)) {
         service_mark_reported(service, FIELD(request, mark_service_request, reported_us));
+        return true;
+    }
+    if (service && FIELD(request, mark_service_request, lasting_failure)) {
+        service_mark_lasting_failure(service, FIELD(request, mark_service_request, lasting_failure));
         return true;
     }
 
