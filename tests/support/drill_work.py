@@ -22,6 +22,7 @@ usage: drill_work.py KIND
   follows-log      watches the children of /log, which has an entry, and of the empty /queue. Each event creates the file `changed`
   noisy            prints a stack trace, and watches /config/1 and /config/2. After a reconnect, it watches only the first one
   forgets-address  registers with its address in its first session, and without data in the second one
+  lists-shards     registers without data, and then sets its list of shards. The list is empty in its second session
   leader           competes for /leader. Its owner appends its term to the file `terms` until the connection is lost
   stale-leader     does the same until the client reports the expiry
   counter          answers each HTTP request at $PORT with the next number of a counter
@@ -164,10 +165,14 @@ def exits_checked():
 
 def warms_up():
     zk = connect()
+
+    # The first sample sets this mark. So the creates are in the first routine, however late that begins.
+    while not pathlib.Path(os.environ["PSEUDO_CLUSTER_DIR"], "run", "usage", "drill.mark").exists():
+        time.sleep(0.05)
     for number in range(8):
         zk.create(f"/shard-{number}")
-        time.sleep(0.3)
-    time.sleep(5)
+        time.sleep(0.2)
+    time.sleep(6)
     zk.create("/offset")
     while True:
         zk.set("/offset", b"")
@@ -250,6 +255,15 @@ def forgets_address() -> None:
     zk.create("/worker", b"10.0.0.7", ephemeral=True)
     expiry_of(zk).wait()
     register(zk)
+
+
+def lists_shards() -> None:
+    zk = connect()
+    lost = expiry_of(zk)
+    for shards in (b"1,2", b""):
+        path = zk.retry(zk.create, "/worker-", ephemeral=True, sequence=True)
+        zk.retry(zk.set, path, shards)
+        lost.wait()
 
 
 def leader(ending: tuple[str, ...] = (KazooState.SUSPENDED, KazooState.LOST)) -> None:

@@ -69,7 +69,7 @@ struct drill_private_line {
     const char *keeps_base64; /* the same path, without the escapes for bytes that are not UTF-8 */
 
     json_t *untried;         /* the name of a fault -> why it is not tried, if no line of a result has that reason */
-    const char *withdrawn;   /* a trial that gets no line, because its request has not come again */
+    const char *withdrawn;   /* a trial whose request has not come again; its result follows */
     bool has_survived_reset; /* `reply-lost` has lost no reply, and the service has survived the reset instead */
     const char *note;        /* with `topic`, an enum drill_topic of drill_notes.h */
     int64_t topic;

@@ -247,16 +247,10 @@ static void lose_kind(struct strike *s)
                          loses_reply ? "instead of the reply to a successful" : "before the server executed", kind);
 }
 
-const char *drill_fault_explain_idleness(const struct drill_fault *fault, const struct drill_options *o)
-{
-    if (fault->aims == AIMS_AT_WRITE)
-        return o->load ? "the service repeats no write, even with --load" : "the service repeats no write; use --load";
-    return o->load ? "the service repeats no request, even with --load" : "the service repeats no request; use --load";
-}
-
 static const char *lacks_kind(const struct sampler *o)
 {
-    return drill_fault_explain_idleness(drill_trial_named("request-lost").fault, o->testbed->options);
+    bool has_load = o->testbed->options->load != NULL;
+    return has_load ? "the service repeats no request, even with --load" : "the service repeats no request; use --load";
 }
 
 static void lose_reply(struct strike *s)

@@ -70,8 +70,6 @@ extern const struct drill_fault drill_faults[DRILL_FAULTS];
 
 /* Returns why the last look shows no occasion for a fault without an aim, or NULL. */
 const char *drill_fault_find_obstacle(const struct drill_fault *fault, const struct sampler *s);
-/* Returns why no request or reply of this fault can be lost, if the service repeats none. It names the option. */
-const char *drill_fault_explain_idleness(const struct drill_fault *fault, const struct drill_options *o);
 
 /* Chooses the instance, and injects the fault of s->trial. */
 void drill_fault_inject(struct strike *s);

@@ -69,8 +69,7 @@ json_t *note_of_fewer_watches(const struct strike *strike, const struct trial_ju
         struct bytes b = {0};
         bytes_printf(&b, "after %s, ", strike->trial->fault->name);
         routine_put_path(&b, item);
-        bytes_printf(&b, " had %" PRId64 " watch%s instead of %" PRId64 ". A cache may set the others on demand", found,
-                     found == 1 ? "" : "es", item->least);
+        bytes_printf(&b, " had %" PRId64 " watch%s instead of %" PRId64, found, found == 1 ? "" : "es", item->least);
         return note_line(TOPIC_FEWER_WATCHES, &b);
     }
     return NULL;
@@ -98,7 +97,6 @@ json_t *note_of_further_session(const struct strike *strike, int instance)
     put_instance(&b, s->testbed->options, instance);
     bytes_printf(&b, " kept a further session");
     if (newest) bytes_printf(&b, " (its newest is 0x%" PRIx64 ")", (uint64_t)newest->id);
-    bytes_printf(&b, ". A repetition of the fault showed no leak");
     return note_line(TOPIC_FURTHER_SESSION, &b);
 }
 
@@ -134,7 +132,7 @@ bool drill_notes_take(struct drill_notes *notes, const json_t *line)
     return true;
 }
 
-void drill_notes_set_untried(struct drill_notes *notes, json_t *reasons)
+char *note_of_untried_faults(json_t *reasons)
 {
     /* The faults with the same reason share it. */
     json_t *groups = json_object(), *value;
@@ -150,7 +148,16 @@ void drill_notes_set_untried(struct drill_notes *notes, json_t *reasons)
     json_object_foreach(groups, key, value)
         bytes_printf(&b, "%s%s (%s)", b.len ? "; " : "not tried: ", json_string_value(value), key);
     json_decref(groups);
-    if (b.len) notes->texts[TOPIC_UNTRIED] = bytes_text(&b);
+    return b.len ? bytes_text(&b) : NULL;
+}
+
+void drill_notes_set_withdrawn(struct drill_notes *notes, json_t *trials)
+{
+    struct bytes b = {0};
+    for (void *at = json_object_iter(trials); at; at = json_object_iter_next(trials, at))
+        bytes_printf(&b, "%s%s", b.len ? ", " : "not tried, because no such request came during a wait of 8 s: ",
+                     json_object_iter_key(at));
+    if (b.len) notes->texts[TOPIC_WITHDRAWN] = bytes_text(&b);
 }
 
 json_t *drill_notes_end(struct drill_notes *notes)

@@ -6,7 +6,7 @@
 
 /* The notes in their order. Each topic has at most one, and the two about the size are printed as one. */
 enum drill_topic {
-    TOPIC_UNTRIED,
+    TOPIC_WITHDRAWN,
     TOPIC_SIZE_OF_RULES,
     TOPIC_SIZE_OF_WATCHES,
     TOPIC_FEWER_WATCHES,
@@ -38,8 +38,11 @@ struct drill_notes {
 
 /* Takes a line of a lane. Returns false if it is not about a note. */
 bool drill_notes_take(struct drill_notes *notes, const json_t *line);
-/* Sets the note about the faults that were not tried. reasons: an object with the reason for each of their names. */
-void drill_notes_set_untried(struct drill_notes *notes, json_t *reasons);
+/* Returns the note about the faults that were not tried, which the caller frees, or NULL if there are none. reasons: an
+ * object with the reason for each of their names. This note precedes the others, and depends on the format. */
+char *note_of_untried_faults(json_t *reasons);
+/* Sets the note about the trials whose requests have not come again. trials: an object with their names, or NULL. */
+void drill_notes_set_withdrawn(struct drill_notes *notes, json_t *trials);
 /* Returns the array of the texts, a new reference, and frees the content. */
 json_t *drill_notes_end(struct drill_notes *notes);
 

@@ -23,8 +23,6 @@ enum {
 };
 
 #define NOT_TRIED "the drill stopped before this fault had a result"
-/* The result of a trial until drill_output_end() removes it from the plan. */
-#define WITHDRAWN "withdrawn"
 
 static bool has_result(const json_t *line, const char *result)
 {
@@ -112,7 +110,7 @@ static void take_result(struct drill_output *o, size_t index, json_t *line)
 {
     struct bytes text = {0};
     o->results[index] = json_incref(line);
-    put_row(&text, line);
+    if (!json_object_get(o->withdrawn, name_at(o, index))) put_row(&text, line);
     put_remaining_time(&text, o);
     if (o->options->globals->json) talk_json(line);
     print_text(o, &text);
@@ -136,10 +134,8 @@ void drill_output_plan(struct drill_output *o, const json_t *plan, size_t n_begu
 void drill_output_extend(struct drill_output *o)
 {
     const struct drill_fault *fault = drill_trial_named("reply-lost").fault;
-    for (size_t i = 0; i < o->n; i++) {
-        bool is_untried = has_result(o->results[i], DRILL_OMITTED) || has_result(o->results[i], WITHDRAWN);
-        if (drill_trial_named(name_at(o, i)).fault == fault && !is_untried) return;
-    }
+    for (size_t i = 0; i < o->n; i++)
+        if (drill_trial_named(name_at(o, i)).fault == fault && !has_result(o->results[i], DRILL_OMITTED)) return;
     if (!drill_plan_is_whole(o->options, fault)) return;
 
     json_t *plan = json_pack("[o]", OBJECT(planned_trial, (trial, fault->name)));
@@ -167,11 +163,8 @@ bool drill_output_omit(struct drill_output *o, size_t index)
 
 void drill_output_withdraw(struct drill_output *o, const char *trial)
 {
-    size_t index = index_of(o, trial);
-    if (index == o->n) return;
-
-    const char *why = drill_fault_explain_idleness(drill_trial_named(trial).fault, o->options);
-    o->results[index] = OBJECT(drill_result_line, (result, WITHDRAWN), (summary, why));
+    if (!o->withdrawn) o->withdrawn = json_object();
+    json_object_set_new_nocheck(o->withdrawn, trial, json_true());
 }
 
 void drill_output_take(struct drill_output *o, json_t *line)
@@ -272,45 +265,38 @@ static void put_failures(struct bytes *b, const struct drill_output *o)
     }
 }
 
-/* Returns why no trial of a fault was tried. Returns NULL if one was, or if the options do not select the fault. */
-static const char *explain_untried(const struct drill_output *o, const struct drill_fault *fault)
+/* Returns why no trial of a fault was tried. Returns NULL if one was, if the options do not select the fault, or if the
+ * note about withdrawn trials names it. The text also omits a fault that has a row, or that needs --hostnames. */
+static const char *explain_untried(const struct drill_output *o, const struct drill_fault *fault, bool is_text)
 {
+    if (is_text && fault->needs_hostnames) return NULL;
+
     const char *why = json_string_value(json_object_get(o->untried, fault->name));
-    if (fault->aims == AIMS_AT_WRITE && o->has_survived_reset) why = drill_fault_explain_idleness(fault, o->options);
     for (size_t i = 0; i < o->n; i++) {
         if (drill_trial_named(name_at(o, i)).fault != fault) continue;
-        if (!has_result(o->results[i], DRILL_OMITTED) && !has_result(o->results[i], WITHDRAWN)) return NULL;
+        if (is_text || !has_result(o->results[i], DRILL_OMITTED)) return NULL;
+        if (json_object_get(o->withdrawn, name_at(o, i))) return NULL;
         if (!why) why = FIELD(o->results[i], drill_result_line, summary);
     }
     return why;
 }
 
-/* Returns the array of the notes, a new reference. */
-static json_t *make_notes(struct drill_output *o)
+/* Returns an array with the note about untried faults and the other notes, a new reference. */
+static json_t *make_notes(const struct drill_output *o, json_t *others, bool is_text)
 {
     /* After an early stop, the sum has the number of the remaining faults. */
     json_t *reasons = json_object();
     for (const struct drill_fault *f = drill_faults; f < drill_faults + DRILL_FAULTS && !o->problem; f++) {
-        const char *why = explain_untried(o, f);
+        const char *why = explain_untried(o, f, is_text);
         if (why) json_object_set_new(reasons, f->name, json_string_nocheck(why));
     }
-    drill_notes_set_untried(&o->notes, reasons);
-    json_decref(reasons);
-    return drill_notes_end(&o->notes);
-}
 
-static void remove_withdrawn(struct drill_output *o)
-{
-    size_t kept = 0;
-    for (size_t i = 0; i < o->n; i++) {
-        if (has_result(o->results[i], WITHDRAWN)) {
-            json_decref(o->results[i]);
-            json_array_remove(o->plan, kept);
-        } else {
-            o->results[kept++] = o->results[i];
-        }
-    }
-    o->n = kept;
+    json_t *notes = json_copy(others);
+    char *untried = note_of_untried_faults(reasons);
+    if (untried) json_array_insert_new(notes, 0, json_string_nocheck(untried));
+    free(untried);
+    json_decref(reasons);
+    return notes;
 }
 
 static struct drill_end_line count_results(const struct drill_output *o)
@@ -442,8 +428,11 @@ static void write_page(struct drill_output *o, const char *sum, const json_t *no
 
 int drill_output_end(struct drill_output *o)
 {
-    json_t *notes = make_notes(o);
-    remove_withdrawn(o);
+    drill_notes_set_withdrawn(&o->notes, o->withdrawn);
+    json_t *others = drill_notes_end(&o->notes);
+    json_t *notes = make_notes(o, others, false), *text_notes = make_notes(o, others, true);
+    json_decref(others);
+
     const struct drill_end_line counts = count_results(o);
     if (counts.survived + counts.failed == 0 && !o->has_survived_reset)
         drill_output_stop(o, EXIT_REFUSED, "each selected fault was omitted");
@@ -452,8 +441,9 @@ int drill_output_end(struct drill_output *o)
     char *sum = sum_text(&counts, FIELD(o->routine, drill_routine_line, idle));
     bool has_sum = counts.survived + counts.failed + counts.omitted > 0;
     put_failures(&text, o);
-    if (has_sum || json_array_size(notes) > 0) bytes_printf(&text, "\n");
-    put_notes(&text, notes);
+    if (has_sum || json_array_size(text_notes) > 0) bytes_printf(&text, "\n");
+    put_notes(&text, text_notes);
+    json_decref(text_notes);
     if (has_sum) bytes_printf(&text, "%s\n", sum);
     print_text(o, &text);
 
@@ -476,6 +466,7 @@ int drill_output_end(struct drill_output *o)
     free((void *)o->results);
     json_decref(o->plan);
     json_decref(o->untried);
+    json_decref(o->withdrawn);
     json_decref(o->routine);
     free(o->problem);
     free(sum);

@@ -14,6 +14,7 @@ struct drill_output {
     size_t n;
 
     json_t *untried;         /* see drill_plan_untried(); or NULL */
+    json_t *withdrawn;       /* the keys are the trials whose requests have not come again; or NULL */
     bool has_survived_reset; /* see struct drill_private_line */
     struct drill_notes notes;
 
@@ -31,7 +32,7 @@ void drill_output_extend(struct drill_output *o);
 /* Returns true if the trial with this index is omitted, because the plan or an earlier failure says so. It has then
  * printed and stored that result. */
 bool drill_output_omit(struct drill_output *o, size_t index);
-/* Marks a trial as one that appears in no format. */
+/* Marks a trial before its result arrives. The text names it in a note, and prints no row for it. */
 void drill_output_withdraw(struct drill_output *o, const char *trial);
 /* Prints and stores the line of a routine or a result. */
 void drill_output_take(struct drill_output *o, json_t *line);

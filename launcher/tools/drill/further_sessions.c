@@ -1,9 +1,7 @@
-/* Counts how often each instance has gained sessions, and selects the instances for the repetitions of a fault. */
+/* Counts how often each instance has gained sessions, and decides whether a fault is repeated. */
 #include "launcher/tools/drill/further_sessions.h"
 
 #include <string.h>
-
-#include "launcher/tools/drill/drill_plan.h"
 
 struct routine_difference *further_sessions_in(const struct trial_judgement *j)
 {
@@ -25,8 +23,7 @@ void further_sessions_excuse(struct trial_judgement *j)
     if (j->differences.n == 0) j->kind = JUDGED_BACK;
 }
 
-static void add_gain(struct further_sessions *f, const struct drill_trial *trial, const struct drill_options *o,
-                     int instance)
+static void add_gain(struct further_sessions *f, const struct drill_options *o, int instance)
 {
     /* Unknown sessions can belong to any instance, and each instance may gain once. */
     if (++f->gains[instance] > (instance ? 1 : o->instances) && !f->has_leak) {
@@ -34,10 +31,7 @@ static void add_gain(struct further_sessions *f, const struct drill_trial *trial
         f->leaker = instance;
     }
     if (f->n_strikes == 1 && !f->first_gainer) f->first_gainer = instance;
-
-    /* A new process would lose the further session, so only a fault that keeps the process follows the gain. */
-    bool may_follow = trial->fault->strikes == STRIKES_INSTANCE && drill_trial_may_strike(trial, o, instance);
-    f->is_due[may_follow ? instance : 0] = true;
+    f->has_gained = true;
 }
 
 void further_sessions_take(struct further_sessions *f, const struct drill_trial *trial, const struct strike *strike,
@@ -47,35 +41,27 @@ void further_sessions_take(struct further_sessions *f, const struct drill_trial 
     if (f->n_strikes++ == 0) {
         for (int instance = 0; instance <= o->instances; instance++)
             f->before[instance] = strike->routine->sessions[instance].most;
-        f->is_due[strike->instance] = true;
         f->first_struck = strike->instance;
-    } else {
-        f->is_due[0] = f->is_due[strike->instance] = false;
+        f->is_first_due = strike->instance && trial->fault->strikes != STRIKES_INSTANCE;
+    } else if (strike->instance == f->first_struck) {
+        f->is_first_due = false;
     }
 
-    bool has_more = further_sessions_in(j) != NULL, has_gainer = false;
+    bool has_more = further_sessions_in(j) != NULL;
+    f->has_gained = false;
     for (int instance = 0; instance <= o->instances; instance++) {
         /* A new process begins without the further session of the previous one. */
         bool is_new =
             trial->fault->strikes == STRIKES_PROCESS && instance == strike->instance && f->gains[instance] > 0;
         int had = is_new ? f->before[instance] : strike->routine->sessions[instance].most;
-        if ((!has_more && !is_new) || j->after.sessions[instance].least <= had) continue;
-
-        add_gain(f, trial, o, instance);
-        has_gainer = true;
+        if ((has_more || is_new) && j->after.sessions[instance].least > had) add_gain(f, o, instance);
     }
-    if (has_more && !has_gainer) add_gain(f, trial, o, 0);
-    if (trial->fault->strikes == STRIKES_PROCESS && f->is_due[0]) f->is_due[strike->instance] = true;
+    if (has_more && !f->has_gained) add_gain(f, o, 0);
 }
 
-bool further_sessions_next(const struct further_sessions *f, const struct drill_options *o, int *instance)
+bool further_sessions_need_repetition(const struct further_sessions *f, const struct drill_options *o)
 {
     /* A lost request strikes the instance that sends it, which may never be the one that is due. */
     if (f->has_leak || f->n_strikes > (2 * o->instances) + 1) return false;
-
-    for (*instance = (int)o->instances; *instance > 0; --*instance)
-        if (f->is_due[*instance] && *instance != f->first_struck) return true;
-
-    *instance = f->is_due[f->first_struck] ? f->first_struck : 0;
-    return f->is_due[*instance];
+    return f->has_gained || f->is_first_due;
 }

@@ -1,9 +1,9 @@
 /* Distinguishes a leak of sessions from a session that an instance opens only once, for example when it first leads.
  * Pure.
  *
- * If a fault leaves further sessions, the lane repeats it. The repetitions strike each instance that has gained a
- * session, because that one may lead now. The instance of the first strike comes last, so that a fault of the leader
- * strikes a leader each time. An instance leaks if it gains sessions twice. */
+ * If a fault leaves further sessions, the lane repeats it until a repetition leaves none. An instance leaks if it gains
+ * sessions twice. `cut-off` and `frozen` select their instance anew each time, so they follow the leader. Each other
+ * fault must also strike the instance of its first strike again. */
 #ifndef LAUNCHER_FURTHER_SESSIONS_H
 #define LAUNCHER_FURTHER_SESSIONS_H
 
@@ -13,8 +13,9 @@
 struct further_sessions {
     int n_strikes;
     int gains[INSTANCES_MOST + 1];
-    int before[INSTANCES_MOST + 1];  /* the sessions before the first strike */
-    bool is_due[INSTANCES_MOST + 1]; /* a repetition must strike it. For 0, any strike is enough */
+    int before[INSTANCES_MOST + 1]; /* the sessions before the first strike */
+    bool has_gained;                /* the last strike has left a further session */
+    bool is_first_due;              /* a repetition must still strike first_struck */
     int first_struck, first_gainer;
 
     bool has_leak;
@@ -29,7 +30,7 @@ void further_sessions_excuse(struct trial_judgement *j);
 /* Takes the result of the first strike, or of a repetition. trial: that of the first strike. */
 void further_sessions_take(struct further_sessions *f, const struct drill_trial *trial, const struct strike *strike,
                            const struct trial_judgement *j);
-/* Returns true if a further repetition is needed. *instance becomes the one to strike, or 0 for any. */
-bool further_sessions_next(const struct further_sessions *f, const struct drill_options *o, int *instance);
+/* Returns true if the strikes so far show neither a leak nor the end of the gains. */
+bool further_sessions_need_repetition(const struct further_sessions *f, const struct drill_options *o);
 
 #endif

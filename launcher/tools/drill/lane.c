@@ -46,7 +46,7 @@ struct attempt {
     struct trial_judgement judgement;
     struct failure_facts facts; /* only after a failure */
     bool has_lost_session;      /* a session of the routine has ended */
-    bool is_withdrawn;          /* only the start or a check has caused its kind of request */
+    bool is_withdrawn;          /* its kind of request has not come again, so only a note names it in the text */
 };
 
 static void attempt_free(struct attempt *a)
@@ -295,6 +295,12 @@ static void make_attempt(struct lane *l, struct drill_trial trial, bool is_last,
     int64_t n_further = routine_total(&a->before, RULE_SESSIONS) - l->first_sessions;
     if (l->has_further_session && n_further > 0) a->before.spare_sessions = n_further;
 
+    /* A fired watch must return only if its session reads the path again, so that session still needs it. */
+    a->before.needs_each_watcher = trial.fault->fires_watches;
+
+    /* A new process lacks the retries that an earlier fault has started in the old one. */
+    if (trial.fault->strikes == STRIKES_PROCESS) routine_limit_requests(&a->before, &l->usual, NULL);
+
     struct map sessions = list_sessions(&l->sampler);
     inject(l, a);
     if (!t->problem) judge(l, a, is_last);
@@ -339,19 +345,20 @@ static struct attempt *repeat_fault(struct lane *l, struct attempt *first, struc
     json_t *note = note_of_further_session(&first->strike, further.first_gainer);
     l->has_further_session = true;
 
+    struct drill_trial trial = first->trial;
+    if (trial.fault->strikes == STRIKES_PROCESS) trial.instance = first->strike.instance;
+
     /* Each attempt that is back has already learned the next routine. */
     struct attempt *last = first;
-    for (struct drill_trial trial = first->trial; !further.has_leak && !t->problem && !last->strike.omitted;) {
+    while (!further.has_leak && !t->problem && !last->strike.omitted) {
         if (last == again && !is_sound(last)) break;
         if (last->judgement.kind == JUDGED_ROUTINE) recover(l, last);
-        if (last->judgement.message || t->problem || !further_sessions_next(&further, t->options, &trial.instance))
-            break;
+        if (last->judgement.message || t->problem || !further_sessions_need_repetition(&further, t->options)) break;
         if (!await_steady_sessions(l, last)) {
             record->has_changing_sessions = !last->judgement.message && !t->problem;
             break;
         }
 
-        if (!trial.instance) trial.instance = first->trial.instance;
         attempt_free(again);
         last = again;
         make_attempt(l, trial, is_last, again);
@@ -384,10 +391,7 @@ static void report_result(struct lane *l, const struct attempt *a, const struct 
 {
     const struct testbed *t = &l->testbed;
     bool is_back = a->judgement.kind == JUDGED_BACK;
-    if (a->is_withdrawn && a->strike.omitted) {
-        testbed_report(t, OBJECT(drill_private_line, (withdrawn, a->trial.name)));
-        return;
-    }
+    if (a->is_withdrawn && a->strike.omitted) testbed_report(t, OBJECT(drill_private_line, (withdrawn, a->trial.name)));
 
     bool has_survived = (is_back || a->judgement.kind == JUDGED_FINISHED) && !record->unconfirmed;
     if (has_survived && a->strike.has_only_reset)

@@ -253,6 +253,7 @@ json_t *result_line_new(const struct trial_record *r)
         put_summary(&summary, r);
     } else if (has_survived && r->strike->has_only_reset) {
         bytes_printf(&summary, "no reply was lost; the service has survived a reset of its connections");
+        if (!r->options->load) bytes_printf(&summary, ". For regular writes, use --load");
     } else if (has_survived) {
         result = DRILL_SURVIVED;
         put_survival(&summary, r);

@@ -696,7 +696,8 @@ static struct routine_item find_decisive(const struct routine *before, const str
 {
     struct routine_item sought = *item;
     if (item->rule == RULE_RESULTS) sought.rule = RULE_KIND;
-    if (item->rule == RULE_WATCHERS && !has_lasting(before, RULE_DATA_WATCHERS, item->key)) sought.rule = RULE_COVERED;
+    bool excuses_winner = item->rule == RULE_WATCHERS && !before->needs_each_watcher;
+    if (excuses_winner && !has_lasting(before, RULE_DATA_WATCHERS, item->key)) sought.rule = RULE_COVERED;
     if (sought.rule != item->rule) sought.id = id_of_item(sought.rule, slice_str(item->key));
     return routine_counterpart(after, &sought);
 }

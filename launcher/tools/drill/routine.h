@@ -101,7 +101,8 @@ struct routine {
     struct {
         int least, most;
     } sessions[INSTANCES_MOST + 1];
-    int64_t spare_sessions; /* set by the caller: a later routine may lack this number of sessions */
+    int64_t spare_sessions;  /* set by the caller: a later routine may lack this number of sessions */
+    bool needs_each_watcher; /* set by the caller: a later routine also needs the watch of an election's winner */
 };
 
 /* Summarises at least one sample. The oldest one comes first. The caller calls routine_free(). */

@@ -251,6 +251,32 @@ static void take_requests(struct sampler *s, struct routine_sample *sample, cons
     if (counts->requests.n > COUNTERS_MOST) set_mark(s);
 }
 
+json_t *sampler_find_set_patterns(const struct sampler *s)
+{
+    struct request_counts counts;
+    char *why = NULL;
+    if (request_counts_read_since(&counts, s->testbed->ensemble.cluster.dir, SERVICE_MARK, &why) != 0)
+        testbed_fail(s->testbed, EXIT_NO_ENSEMBLE, why);
+
+    json_t *patterns = json_object();
+    struct bytes pattern = {0};
+    usage_each(counter, &counts.requests) {
+        if (sampler_is_of_load(s, counter->session)) continue;
+
+        struct usage_part part;
+        for (struct slice rest = counter->text; usage_part_next(&rest, counter->type, &part);) {
+            if (part.type != OP_SET_DATA) continue;
+            bytes_clear(&pattern);
+            path_words_put(&pattern, part.path);
+            json_object_set_new_nocheck(patterns, bytes_text(&pattern), json_true());
+        }
+    }
+
+    bytes_free(&pattern);
+    request_counts_free(&counts);
+    return patterns;
+}
+
 /* --- looks --- */
 
 /* Returns true if each server that has clients has listed them, and the leader has listed the ephemeral znodes. */

@@ -65,6 +65,9 @@ uint64_t sampler_key_of_watch(const struct usage_item *watch);
 int sampler_instance_of(const struct sampler *s, int64_t session);
 /* Returns true if a look has found that the session belongs to --load. */
 bool sampler_is_of_load(const struct sampler *s, int64_t session);
+/* Returns the patterns of all paths for which the service has sent a `set` on this ensemble, as the keys of a new
+ * object. The samples do not suffice, because they omit the start and the faults. */
+json_t *sampler_find_set_patterns(const struct sampler *s);
 /* Keeps the samples, but omits the time and the requests since the last look, for example those of a check. */
 void sampler_skip_gap(struct sampler *s);
 /* Drops the samples, because something has disturbed the service. */

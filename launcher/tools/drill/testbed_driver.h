@@ -30,6 +30,7 @@ struct testbed_driver {
     char *(*close)(struct testbed *t, bool has_failed);
     void (*check_servers)(struct testbed *t, const struct cluster_status *status);
     bool (*look)(struct sampler *s);
+    json_t *(*find_set_patterns)(const struct sampler *s);
 
     /* Reports the notes about the start of the service, whose first routine has just been learned. */
     void (*review_start)(struct testbed *t);

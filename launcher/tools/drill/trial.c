@@ -175,6 +175,20 @@ struct waiting {
     struct back_time back;
 };
 
+/* Removes the empty znodes with a pattern that the service has set, because it may have emptied them on purpose. */
+static void excuse_emptied(const struct sampler *s, struct routine_differences *d)
+{
+    json_t *set = NULL;
+    size_t kept = 0;
+    for (size_t i = 0; i < d->n; i++) {
+        const struct routine_item *item = d->all[i].item;
+        if (item->rule == RULE_EMPTY && !set) set = s->testbed->driver->find_set_patterns(s);
+        if (item->rule != RULE_EMPTY || !json_object_get(set, item->key)) d->all[kept++] = d->all[i];
+    }
+    d->n = kept;
+    json_decref(set);
+}
+
 /* Compares the last seconds with the earlier routine, and stores the result in *j. */
 static void compare(const struct strike *strike, struct trial_judgement *j)
 {
@@ -191,6 +205,7 @@ static void compare(const struct strike *strike, struct trial_judgement *j)
         if (!is_unknown) j->differences.all[kept++] = j->differences.all[i];
     }
     j->differences.n = kept;
+    excuse_emptied(s, &j->differences);
     j->has_polled_watch = watches_excuse_polled(s, &strike->fired, &j->differences);
 }
 

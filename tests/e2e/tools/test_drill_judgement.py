@@ -90,11 +90,13 @@ class Judgement(Case):
             return list(pool.map(lambda trial: trial(), trials))
 
     def test_results_count_and_not_attempts(self) -> None:
-        refused, orphan, idle, empty = self.side_by_side(
+        refused, orphan, idle, empty, emptied = self.side_by_side(
             lambda: self.drill("session-expired", "--within", "6s", *service("loses-password"), code=1)["session-expired"],
             lambda: self.drill("leader-dies", *service("lacks-parent")),
             lambda: self.ok(None, "drill", "--only", "leader-dies", *service("on-demand")).splitlines(),
-            lambda: self.drill("session-expired", *service("forgets-address"), code=1)["session-expired"])
+            lambda: self.drill("session-expired", *service("forgets-address"), code=1)["session-expired"],
+            lambda: self.drill("session-expired", *service("lists-shards"))["session-expired"])
+        self.assertEqual((emptied["result"], emptied["dropped"]), ("survived", []))
         self.assertEqual([(d["rule"], d["path"]) for d in empty["differences"]], [("data", "/worker")])
         self.assertEqual([(d["rule"], d["path"]) for d in refused["differences"]], [("results", "set /offsets")])
         self.assertIn("NoAuth", refused["summary"])
@@ -127,9 +129,10 @@ class Judgement(Case):
         reports = ["--junit", "j.xml", "--report", "r.html", "--load", "echo refused; exit 7", *service("noisy")]
         others = ("leader-dies,session-expired,quick-restart,rolling-restart,server-down,outage,cut-off,frozen,start-in-outage,second-outage,"
                   "start-without-name,znode-changes,read-lost")
-        lines, tap, idle, unstarted = self.side_by_side(
+        lines, tap, idle, idle_text, unstarted = self.side_by_side(
             lambda: self.drill(faults, *reports), lambda: self.pc(None, "drill", "--tap", "--only", "leader-dies", *service("noisy")),
             lambda: self.objects(None, "drill", "--skip", others, "--lazy", "--load", "true", "--", *IDLE),
+            lambda: self.ok(None, "drill", "--skip", others, "--lazy", "--", *IDLE),
             lambda: self.drill("leader-dies", "--lazy", "--load", "./missing", "--", *IDLE, code=4))
 
         notes = lines["end"]["notes"]
@@ -137,13 +140,14 @@ class Judgement(Case):
             self.assertRegex(note, pattern)
         self.assertEqual([lines["end"][key] for key in ("faults", "survived", "omitted")], [4, 1, 3])
         self.assertEqual(xml.etree.ElementTree.parse(os.path.join(self.folder, "j.xml")).findtext(".//system-out"), "".join(f"note: {note}\n" for note in notes))
-        self.assertIn("LookupError", pathlib.Path(self.folder, "r.html").read_text(encoding="utf-8"))
+        self.assertRegex(pathlib.Path(self.folder, "r.html").read_text(encoding="utf-8"), r"not tried: .*new-addresses.*LookupError")
         self.assertRegex(tap[1], "\n# note: .*LookupError: eth0\n$")
         self.assertRegex(tap[2], "(?s)LookupError.*\n1 of 1 fault survived\n$")
 
         # The service has survived the reset, so the exit code is 0 without a tried fault.
         self.assertEqual([(line["trial"], line["result"]) for line in idle if "trial" in line], [("reply-lost", "omitted")])
         self.assertEqual([re.findall(r"\w+-lost|new-addresses", note) for note in idle[-1]["notes"]], [["reply-lost", "request-lost", "new-addresses"]])
+        self.assertEqual(re.findall(r"reply.lost|request.lost|new.addresses", idle_text), ["reply lost", "request-lost"])
         self.assertIn("127", unstarted["end"]["error"])
 
     def test_unknown_requests_are_not_taken_for_idleness(self) -> None:
@@ -193,12 +197,16 @@ class Judgement(Case):
         self.assertEqual([(d["rule"], d["found"]) for d in line["differences"]], [("ephemerals", 0)])
 
     def test_any_reply_is_lost_if_the_writes_of_the_start_do_not_come_again(self) -> None:
-        whole, one, spared = self.side_by_side(*(
+        text, whole, one, spared = self.side_by_side(lambda: self.pc(None, "drill", "--within", "3s", "--only", "reply-lost", *service("warms-up"))[1], *(
             functools.partial(self.objects, None, "drill", "--within", "3s", *options, *service("warms-up"), code=code)
             for code, *options in ((1, "--only", "reply-lost"), (4, "--only", "reply-lost:create /shard-1"),
                                    (4, "--only", "reply-lost", "--skip", "reply-lost:set /offset"))))
         results = [[(line["trial"], line["result"]) for line in lines if "trial" in line] for lines in (whole, one, spared)]
-        self.assertEqual(results, [[("reply-lost", "failed")], [("reply-lost:create /shard-*", "omitted")], []])
+        omitted = ("reply-lost:create /shard-*", "omitted")
+        self.assertEqual(results, [[omitted, ("reply-lost", "failed")], [omitted], [omitted]])
+        for end in (whole[-1], spared[-1]):
+            self.assertEqual((end["omitted"], [note.endswith(omitted[0]) for note in end["notes"]]), (1, [True]))
+        self.assertEqual(text.count("/shard-*", text.index("\n\n")), 1)
 
     def test_only_a_poll_of_its_own_path_replaces_a_watch(self) -> None:
         shards, jobs = self.side_by_side(lambda: self.drill("znode-changes", *service("polls-another"), code=1),

@@ -8,7 +8,6 @@
 #include "base/xalloc.h"
 #include "launcher/system/exits.h"
 #include "launcher/tools/drill/drill_notes.h"
-#include "launcher/tools/drill/further_sessions.h"
 #include "launcher/tools/drill/testbed_driver.h"
 #include "tests/lib/unit.h"
 #include "wire/proto.h"
@@ -33,7 +32,9 @@ enum defect {
     EXITS,
     LEAKS,
     LEAKS_AT_EACH_LEAD,
-    DEFECTS
+    LEAKS_AT_EACH_LOST_LEAD,
+    DEFECTS, /* the following one is not generated */
+    LOSES_CHILD_WATCH
 };
 
 static struct truth {
@@ -48,6 +49,8 @@ static struct truth {
     int64_t poll_us;              /* the period of its reads of the watched path, or 0 */
     int64_t lifetime_us;          /* a process exits at this age, or NEVER */
     bool opens_store;             /* an instance opens a second session when it first leads */
+    bool lists_members;           /* each instance watches the children of /queue, and owns a sequential znode there */
+    const char *sets;             /* the pattern of a `set` at the start, or NULL */
     bool has_check, restarts;
 
     enum defect defect;
@@ -171,6 +174,19 @@ static void observe(struct sampler *s, struct routine_sample *sample, int instan
     free(beat);
 }
 
+static void observe_queue(struct routine_sample *sample)
+{
+    for (int instance = 1; instance <= truth.instances; instance++) {
+        char *path = xasprintf("/queue/n-%010d", instance);
+        sample_add_ephemeral(sample, slice_str(path), instance, false);
+        free(path);
+    }
+
+    for (int instance = 1; instance <= truth.instances; instance++)
+        if (world.processes[instance].damage != LOSES_CHILD_WATCH)
+            sample_add_watch(sample, SLICE_OF("/queue"), instance, true);
+}
+
 /* --- the driver --- */
 
 static int64_t now_us(void)
@@ -266,8 +282,14 @@ static bool look(struct sampler *s)
         else
             observe(s, &sample, instance, previous_us);
     }
+    if (truth.lists_members) observe_queue(&sample);
     sampler_take(s, sample);
     return true;
+}
+
+static json_t *find_set_patterns([[maybe_unused]] const struct sampler *s)
+{
+    return truth.sets ? json_pack("{sb}", truth.sets, true) : json_object();
 }
 
 static void review_start([[maybe_unused]] struct testbed *t)
@@ -322,6 +344,7 @@ static void inject(struct strike *s)
     if (truth.defect == EXITS) victim->exit_us = world.now_us + truth.exit_us;
     if (truth.defect == LEAKS && victim->n_further++ == 0) world.first_leak_us = world.now_us;
     if (truth.defect == LEAKS_AT_EACH_LEAD && world.leader != leader) world.processes[world.leader].n_further++;
+    if (truth.defect == LEAKS_AT_EACH_LOST_LEAD && world.leader != leader) world.processes[leader].n_further++;
 
     /* A registration that is still to come is not affected. */
     bool has_begun = world.now_us >= victim->started_us + truth.start_us + truth.register_us;
@@ -361,9 +384,9 @@ static struct failure_facts inspect([[maybe_unused]] const struct strike *s,
     return (struct failure_facts){0};
 }
 
-static const struct testbed_driver driver = {now_us,        report,        receive,      open_testbed, close_testbed,
-                                             check_servers, look,          review_start, inject,       repair,
-                                             take_verdict,  describe_exit, inspect};
+static const struct testbed_driver driver = {
+    now_us,       report, receive, open_testbed, close_testbed, check_servers, look, find_set_patterns,
+    review_start, inject, repair,  take_verdict, describe_exit, inspect};
 
 /* --- a drill --- */
 
@@ -451,17 +474,22 @@ static void generate_service(void)
     truth.exit_us = between(0, 3 * SECOND);
 
     /* A defect needs its occasion. The first fault can precede a late start, which is then not repeated. */
-    bool is_late = truth.register_us || (truth.writes_us && truth.writes_us != NEVER);
+    bool writes_late = truth.writes_us && truth.writes_us != NEVER, is_late = truth.register_us || writes_late;
     if (is_late && truth.weakness == usual_trials[0]) truth.weakness = "session-expired";
     if (truth.defect == STOPS_WRITES && truth.writes_us == NEVER) truth.writes_us = 0;
     if (truth.defect == FAILS_CHECK) truth.has_check = true;
-    if (truth.defect == LEAKS_AT_EACH_LEAD) {
+
+    /* A new process needs only the writes of the first routine, so the next fault can also precede its late writes. */
+    if (truth.defect == STOPS_WRITES && writes_late) truth.weakness = "session-expired";
+
+    bool leaks_by_role = truth.defect == LEAKS_AT_EACH_LEAD || truth.defect == LEAKS_AT_EACH_LOST_LEAD;
+    if (leaks_by_role) {
         truth.weakness = "frozen";
         truth.instances = (int)between(2, INSTANCES);
     }
 
     /* A session that is opened only once could balance a leaked one. */
-    if (truth.defect == LEAKS || truth.defect == LEAKS_AT_EACH_LEAD) truth.opens_store = false;
+    if (truth.defect == LEAKS || leaks_by_role) truth.opens_store = false;
 }
 
 /* Returns the longest time that one strike may take if the service survives it. */
@@ -598,17 +626,64 @@ TEST(sessions_that_keep_growing_are_a_leak)
     }
 }
 
-/* Otherwise a repetition would strike an instance that only waits for the lead, which is another fault. */
-TEST(the_instance_of_the_first_strike_is_repeated_last)
+TEST_LOOP(a_repetition_strikes_the_present_leader_until_no_instance_gains_or_one_gains_twice, 2, INSTANCES + 1)
 {
-    const struct drill_options o = {.instances = 3};
-    struct further_sessions f = {.n_strikes = 1, .first_struck = 3, .is_due = {[1] = true, [3] = true}};
-    int instance;
-    ck_assert(further_sessions_next(&f, &o, &instance) && instance == 1);
-    f.is_due[1] = false;
-    ck_assert(further_sessions_next(&f, &o, &instance) && instance == 3);
-    f.is_due[3] = false;
-    ck_assert(!further_sessions_next(&f, &o, &instance));
+    truth.instances = _i;
+    truth.opens_store = true;
+    run_drill((const char *[]){"frozen", NULL});
+    ck_assert_str_eq(result_at(0), DRILL_SURVIVED);
+    ck_assert_int_eq(world.strikes[0], truth.instances);
+
+    reset(1);
+    truth.instances = _i;
+    truth.defect = LEAKS_AT_EACH_LOST_LEAD;
+    truth.weakness = "frozen";
+    run_drill((const char *[]){"frozen", NULL});
+    ck_assert_str_eq(result_at(0), DRILL_FAILED);
+    ck_assert_int_eq(world.strikes[0], truth.instances + 1);
+}
+
+TEST(a_new_process_needs_the_usual_requests_but_not_the_retries_of_the_old_one)
+{
+    truth.writes_us = 0;
+    truth.retries_us = NEVER;
+    run_drill((const char *[]){"session-expired", "quick-restart", NULL});
+    ck_assert_str_eq(result_at(1), DRILL_SURVIVED);
+    ck_assert_int_lt(FIELD(line_with("trial", 1), drill_result_line, took_us), WITHIN_US);
+    ck_assert_int_eq(world.n_opens, 1);
+
+    reset(1);
+    truth.writes_us = 0;
+    truth.retries_us = NEVER;
+    truth.defect = STOPS_WRITES;
+    truth.weakness = "quick-restart";
+    run_drill((const char *[]){"session-expired", "quick-restart", NULL});
+    ck_assert_str_eq(result_at(1), DRILL_FAILED);
+}
+
+TEST_LOOP(the_owner_of_the_first_znode_may_lose_its_watch_unless_the_fault_has_fired_it, 0, 3)
+{
+    static const char *const faults[] = {"leader-dies", "znode-changes", "read-lost"};
+    truth.instances = 2;
+    truth.lists_members = true;
+    truth.defect = LOSES_CHILD_WATCH;
+    truth.weakness = faults[_i];
+    run_drill((const char *[]){truth.weakness, NULL});
+    ck_assert_str_eq(result_at(0), _i == 0 ? DRILL_SURVIVED : DRILL_FAILED);
+}
+
+TEST(an_empty_znode_needs_no_wait_if_the_service_has_set_its_pattern)
+{
+    truth.defect = LOSES_DATA;
+    truth.weakness = "session-expired";
+    truth.sets = "/members/*";
+    run_drill((const char *[]){truth.weakness, NULL});
+    ck_assert_str_eq(result_at(0), DRILL_SURVIVED);
+    ck_assert_int_lt(FIELD(line_with("trial", 0), drill_result_line, took_us), WITHIN_US);
+
+    truth.sets = "/beats/*";
+    run_drill((const char *[]){truth.weakness, NULL});
+    ck_assert_str_eq(result_at(1), DRILL_FAILED);
 }
 
 TEST(a_poll_at_any_moment_of_within_replaces_a_watch_but_the_read_of_the_event_does_not)
@@ -627,8 +702,10 @@ TEST(a_lane_waits_only_once_for_the_requests_of_the_start)
 {
     run_drill((const char *[]){"request-lost:create /a", "request-lost:create /b", "request-lost:get /c", NULL});
     ck_assert_ptr_nonnull(line_with("withdrawn", 2));
-    ck_assert_int_eq(world.n_results, 0);
-    ck_assert_int_eq(world.n_strikes, 1);
+    for (int i = 0; i < 3; i++) {
+        ck_assert_str_eq(result_at(i), DRILL_OMITTED);
+        ck_assert_int_eq(world.strikes[i], i == 0);
+    }
 }
 
 TEST(a_failed_check_shows_the_differences_and_advises_no_wait_for_a_steady_service)
