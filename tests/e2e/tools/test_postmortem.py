@@ -410,6 +410,11 @@ class Answers(Case):
             self.assertIn(secret, page)
             self.assertNotIn(secret, hidden)
 
+    def test_a_scenario_moves_the_leadership_without_failing(self):
+        """The first leader is zoo3, as in the logs. So the test moves the leadership away before the script does."""
+        head = self.ok(None, "postmortem", "--scenario", *self.logs).partition("\nsleep 2")[0]
+        self.ok(None, "run", "--faults", self.write("outage.sh", f"stepdown --to 1\n{head}\nassert leader = zoo3\n"))
+
     def test_a_scenario_is_offered_only_for_a_proven_outage(self):
         fsync = "2026-03-02 %s,000 [myid:1] - WARN fsync-ing the write ahead log in SyncThread:1 took 4000ms\n"
         slow_disk = self.write("disk.log", fsync % "03:00:00" + fsync % "15:00:00")
