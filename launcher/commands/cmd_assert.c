@@ -126,7 +126,13 @@ static int run_assert(const struct command *self, struct globals *g, int argc, c
     }
     assertion_free(&a);
     if (why) talk_fail(exit, why);
-    services_after_condition(g, exit, NULL);
+
+    if (condition_is_about_servers(argv[optind])) {
+        scenario_call_mark_servers();
+        services_after_server_condition(g, exit);
+    } else {
+        services_after_condition(g, exit, NULL);
+    }
     return exit;
 }
 

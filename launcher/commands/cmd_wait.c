@@ -19,6 +19,7 @@
 #include "launcher/testing/clients/client_wait.h"
 #include "launcher/testing/scenario/assertion.h"
 #include "launcher/testing/scenario/assertion_usage.h"
+#include "launcher/testing/scenario/scenario.h"
 #include "launcher/testing/services/service_failures.h"
 #include "launcher/testing/services/service_wait.h"
 #include "os/clock.h"
@@ -374,10 +375,12 @@ static int run_wait(const struct command *self, struct globals *g, int argc, cha
 
     const char *name = optind < argc ? argv[optind] : "";
     exit = wait_for_words(self, g, argc - optind, argv + optind);
-    if (is_about_servers(name))
+    if (is_about_servers(name)) {
+        scenario_call_mark_servers();
         services_after_server_condition(g, exit);
-    else
+    } else {
         services_after_condition(g, exit, NULL);
+    }
     return exit;
 }
 

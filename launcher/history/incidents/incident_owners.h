@@ -9,6 +9,8 @@ struct client_owners {
     const struct session_history *history; /* with the counts; it is borrowed */
     struct map traffic;                    /* the pids of `traffic` */
     bool has_services;                     /* any run of the log has had a service */
+    size_t *exits;                         /* the indexes of the events that report an exit of a service */
+    size_t n_exits;
 };
 
 /* Finds the owners in a log with its samples. The caller calls client_owners_free(). */
@@ -17,7 +19,8 @@ struct client_owners {
 void client_owners_free(struct client_owners *owners);
 
 /* Adds the fields `user_verdict` and `has_services` to the result of incident_json(). `user_verdict` omits the sessions
- * that are known to belong to `traffic`. */
+ * that are known to belong to `traffic`. A session whose service had exited before the incident is removed from both
+ * verdicts and from the field `sessions`, because the incident cannot have affected that process. */
 void client_owners_add(json_t *to, const struct incident *i, const struct events_log *log,
                        struct client_owners *owners);
 

@@ -46,6 +46,7 @@ static struct incident_verdict verdict_of_event(const struct incident *i, const 
     if (event->kind == TRACE_SESSION_RESUMED && has_fault) {
         v.effect = EFFECT_DISCONNECTED;
         v.cause = CAUSE_LOST_CONNECTION;
+        v.has_reconnected = true;
     } else if (event->kind == TRACE_HIT) {
         v.effect = EFFECT_HIT;
         v.cause = cause_of_hit(event);
@@ -96,8 +97,19 @@ struct incident_verdict incident_verdict(const struct incident *i, const struct 
     for (size_t k = 0; k < writes.n && best.effect < EFFECT_WRITE; k++) {
         const struct write_fate *w = writes.named[k];
         if (fate_cause(w) == CAUSE_NONE || !is_selected(only, w->session, w->since.at_us)) continue;
-        best = (struct incident_verdict){EFFECT_WRITE, fate_cause(w), NULL, w->session, w->cxid, w->since.at_us};
+        best = (struct incident_verdict){EFFECT_WRITE, fate_cause(w), .session = w->session, .cxid = w->cxid,
+                                         .at_us = w->since.at_us};
         fate_put(&text, w);
+        bytes_u8(&text, 0);
+    }
+    for (size_t k = 0; k < i->n_cuts && best.effect < EFFECT_DISCONNECTED; k++) {
+        const struct incident_cut *cut = &i->cuts[k];
+        if (!is_selected(only, cut->session, cut->at_us)) continue;
+        best = (struct incident_verdict){EFFECT_DISCONNECTED, CAUSE_LOST_CONNECTION, .session = cut->session,
+                                         .at_us = cut->at_us};
+        shown = NULL;
+        bytes_printf(&text, "the client of session 0x%" PRIx64 " lost its connection to zoo%" PRId64,
+                     (uint64_t)cut->session, cut->server);
         bytes_u8(&text, 0);
     }
     if (shown && best.effect != EFFECT_WRITE) put_effect(&text, &best, shown);

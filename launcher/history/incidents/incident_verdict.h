@@ -10,8 +10,8 @@
 /* The effects on a client, from the least to the most serious one. */
 enum client_effect {
     EFFECT_NONE,
-    EFFECT_TIMED_OUT, /* its session has expired, but it may have exited before */
-    EFFECT_DISCONNECTED,
+    EFFECT_TIMED_OUT,    /* its session has expired, but it may have exited before */
+    EFFECT_DISCONNECTED, /* it need not have reconnected */
     EFFECT_WEAK,
     EFFECT_WRITE, /* its write was interrupted */
     EFFECT_HIT,   /* by a fault at one request */
@@ -26,6 +26,7 @@ struct incident_verdict {
     int64_t session;         /* of the affected client; 0 if it is unknown */
     int32_t cxid;            /* EFFECT_WRITE: the number of the write in its session */
     int64_t at_us;           /* when the effect was detected */
+    bool has_reconnected;    /* EFFECT_DISCONNECTED: during the incident */
 };
 
 /* Selects the effects that a verdict may name, by their client and their time. */
@@ -37,7 +38,7 @@ struct client_filter {
 /* Returns the most serious effect, and of several such effects the first one. only: NULL for all clients. */
 struct incident_verdict incident_verdict(const struct incident *i, const struct events_log *log,
                                          const struct client_filter *only);
-/* Returns {"text", "cause", "remedy"}, or null if no client was affected; a new reference. */
+/* Returns {"text", "cause", "remedy"}, or null if no effect is recorded; a new reference. */
 json_t *incident_verdict_json(const struct incident *i, const struct events_log *log, const struct client_filter *only);
 
 #endif

@@ -8,6 +8,7 @@
 
 #include "base/bytes.h"
 #include "base/xalloc.h"
+#include "control/exit_code.h"
 #include "launcher/cluster/faults/common/at_step.h"
 #include "launcher/history/events/sentence.h"
 #include "launcher/history/incidents/incident_step.h"
@@ -235,7 +236,10 @@ static char *what_text(const struct events_log *log, const struct incident *i)
             bytes_printf(&b, "crashed with %s", FIELD(f, TRACE_EXITED, signal));
         else
             bytes_printf(&b, "crashed with exit code %" PRId64, FIELD(f, TRACE_EXITED, exit));
-        if (has_failed_to_load(log, i->cause)) bytes_printf(&b, ", because it could not load its data");
+        if (has_failed_to_load(log, i->cause))
+            bytes_printf(&b, ", because it could not load its data");
+        else if (FIELD(f, TRACE_EXITED, exit) == EXIT_DISK)
+            bytes_printf(&b, ", because it could not write to its disk");
     } else if (word) {
         put_hit(&b, log, i);
         bool again = strcmp(FIELD(f, any_event, verb), "restart") == 0;
@@ -587,6 +591,8 @@ static void take_outages(const struct events_log *log, struct incident *i)
 static void finish(struct incident_search *w, struct incident *i)
 {
     take_outages(w->log, i);
+    /* The election with which logs begin is no outage. */
+    if (strcmp(i->kind, "logs") == 0 && i->n_outages == 0) i->stopped = false;
     if (i->stopped) finish_marks(w, i);
     for (size_t at = i->first; at < i->end; at++)
         if (!i->moments[at].is_outdated) count(i, &w->log->events[at], at == i->cause);
@@ -617,9 +623,20 @@ static struct moment *find_moments(const struct events_log *log)
     return all;
 }
 
-/* Marks the events of connections that their clients had left before the incident. A server that continues after a
- * pause answers old attempts to connect, and then detects that these connections are closed. */
-static void mark_outdated(struct incidents *in, const struct events_log *log)
+/* Adds the connections that the last event of the history has ended, unless their clients can have closed them. */
+static void add_cuts(struct incident *i, const struct session_history *history, const struct event_line *event)
+{
+    bool drops_clients = event->kind == TRACE_SESSION_LEFT && strcmp(i->kind, "drop-clients") == 0;
+    for (const struct session_trail *trail = history->changed; trail; trail = trail->next_changed) {
+        if (!event_ends_connections(event) && !(drops_clients && trail->last.is_reset)) continue;
+        i->cuts = xrealloc(i->cuts, (i->n_cuts + 1) * sizeof *i->cuts);
+        i->cuts[i->n_cuts++] = (struct incident_cut){trail->session, trail->last.server, event->at_us};
+    }
+}
+
+/* Finds the cuts, and marks the events of connections that their clients had left before the incident. A server that
+ * continues after a pause answers old attempts to connect, and then detects that these connections are closed. */
+static void follow_sessions(struct incidents *in, const struct events_log *log)
 {
     struct session_history history = {.is_endless = true};
     for (size_t at = 0, k = 0; at < log->n_events; at++) {
@@ -629,6 +646,7 @@ static void mark_outdated(struct incidents *in, const struct events_log *log)
 
         history.n_events = at;
         const struct session_trail *trail = session_history_take(&history, event);
+        add_cuts(&in->all[k], &history, event);
         if (!trail || trail->last.connected_event == NO_EVENT) continue;
 
         const struct session_connection *last = &trail->last;
@@ -659,6 +677,7 @@ static void drop_ends(struct incidents *in)
     for (size_t i = 0; i < in->n; i++) {
         if (strcmp(in->all[i].kind, "down") == 0) {
             free(in->all[i].what);
+            free(in->all[i].cuts);
             continue;
         }
         in->all[kept] = in->all[i];
@@ -673,7 +692,7 @@ void incidents_find(struct incidents *in, const struct events_log *log)
     *in = (struct incidents){.moments = find_moments(log)};
     struct incident_search w = {.in = in, .log = log, .first_loss = SIZE_MAX};
     for (size_t at = 0; at < log->n_events; at++) take(&w, at);
-    mark_outdated(in, log);
+    follow_sessions(in, log);
     for (size_t i = 0; i < in->n; i++) {
         in->all[i].end = i + 1 < in->n ? in->all[i + 1].first : log->n_events;
         finish(&w, &in->all[i]);
@@ -738,7 +757,10 @@ void incidents_free(struct incidents *in)
 {
     if (in->checkpoint) model_free(in->checkpoint->model);
     free(in->checkpoint);
-    for (size_t i = 0; i < in->n; i++) free(in->all[i].what);
+    for (size_t i = 0; i < in->n; i++) {
+        free(in->all[i].what);
+        free(in->all[i].cuts);
+    }
     free(in->all);
     free(in->moments);
     *in = (struct incidents){0};
@@ -779,10 +801,15 @@ int64_t incident_unavailable_us(const struct incident *i, int64_t now_us)
     return i->unavailable_us + end_us - (i->open_us ? i->open_us : i->at_us);
 }
 
-bool incident_is_fault(const struct incident *incident)
+bool incident_kind_is_fault(const char *kind)
 {
     static const char *const repairs[] = {"boot", "reset", "start", "resume", "heal", "service"};
     for (size_t i = 0; i < sizeof repairs / sizeof *repairs; i++)
-        if (strcmp(incident->kind, repairs[i]) == 0) return false;
+        if (strcmp(kind, repairs[i]) == 0) return false;
     return true;
+}
+
+bool incident_is_fault(const struct incident *incident)
+{
+    return incident_kind_is_fault(incident->kind);
 }

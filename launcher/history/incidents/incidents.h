@@ -42,6 +42,11 @@ enum incident_mark {
     INCIDENT_MARKS
 };
 
+/* A connection of a client that an incident has ended. */
+struct incident_cut {
+    int64_t session, server, at_us;
+};
+
 struct incident {
     int number; /* from 1, in order of time */
     const struct events_run *run;
@@ -75,6 +80,8 @@ struct incident {
     int64_t client_last_us, client_first_us;
     int sessions_left, sessions_resumed, sessions_expired;
     int64_t resumed_us; /* time of the last resumed session; 0 if there is none */
+    struct incident_cut *cuts; /* in order of time */
+    size_t n_cuts;
     /* The crashes of services other than its cause, and the event of the first one, which the log owns */
     int n_crashes;
     const json_t *first_crash;
@@ -90,8 +97,8 @@ struct incidents {
 void incidents_find(struct incidents *in, const struct events_log *log);
 /* Updates the incidents of a growing log with one run. `in` is zero before the first call. The cost depends only on the
  * new events and the last incident. The first `settled` events must not change after this call. Behind them, the caller
- * may insert events that arrive late. client_first_us does not include the writes of later incidents, and no event is
- * marked as outdated. */
+ * may insert events that arrive late. client_first_us does not include the writes of later incidents, no event is
+ * marked as outdated, and there are no cuts. */
 void incidents_update(struct incidents *in, const struct events_log *log, size_t settled);
 void incidents_free(struct incidents *in);
 
@@ -110,5 +117,7 @@ int64_t incident_unavailable_us(const struct incident *i, int64_t now_us);
 
 /* Returns false if the incident is a start or a repair. */
 bool incident_is_fault(const struct incident *incident);
+/* Returns the same for the `kind` of an incident, or for the name of a verb. */
+bool incident_kind_is_fault(const char *kind);
 
 #endif

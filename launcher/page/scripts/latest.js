@@ -55,14 +55,13 @@ function describeEffect(incident, present, isLast, hasLines) {
   const crashes = incident.facts.filter((event) => isServiceCrash(event) && event.t !== incident.t).map(({ says }) => says ?? "");
   const effects = [lasts && cause ? `No client can write, because ${cause}` : "", ...new Set(crashes),
     hasLines && isAboutSession(incident) ? "" : withServices(verdict?.text ?? "")].filter(Boolean);
-  const isAboutService = kind.startsWith("service");
-  const none = kind === "boot" ? "Inject a fault. This card then shows what happened to the requests of your service, and what to change"
-    : `the servers have reported no effect on a client${over ? "" : " yet"}`;
+  const isUntouched = kind === "boot" && effects.length === 0 && !hasLines;
 
   const losses = present.cluster?.lost_writes;
   const lost = isLast && !hasLoss(incident) ? describeLosses(losses ? [losses] : []) : "";
   return [
-    ...(effects.length > 0 || isAboutService || hasLines ? effects : [none]),
+    ...effects,
+    isUntouched ? "Inject a fault. This card then shows what happened to the requests of your service, and what to change" : "",
     lost && `From an earlier incident: ${lost.replace("At least", "at least")}`,
     isLast ? describeDueElection(present) : "",
   ].filter(Boolean);

@@ -30,9 +30,12 @@ struct scenario_failure_object {
     const char *text;  /* the command, with its arguments for `assert` and `wait` */
     const char *place; /* the value of SCRIPT_CALL_VARIABLE */
     int64_t exit;
+    bool is_about_servers;
 };
 
 /* --- recording --- */
+
+static bool is_call_about_servers;
 
 /* Appends a record to the report, and frees it. */
 static void append(json_t *record)
@@ -76,11 +79,16 @@ json_t *scenario_call_begin(char **argv)
     return call;
 }
 
+void scenario_call_mark_servers(void)
+{
+    is_call_about_servers = true;
+}
+
 void scenario_call_end(json_t *call, int exit)
 {
     /* An interruption is no failure, because `kill $!` causes one. */
     if (call && exit != EXIT_DONE && exit != EXIT_INTERRUPTED)
-        append(FIELD_SET(call, scenario_failure_object, exit, exit));
+        append(FIELDS_SET(call, scenario_failure_object, (exit, exit), (is_about_servers, is_call_about_servers)));
     else
         json_decref(call);
 }
@@ -179,6 +187,10 @@ struct scenario_results scenario_read(const struct script *script, const char *f
         bool has_continued = shell_exit != r.exit || json_array_size(failures) > 1;
         if (has_continued) r.advice = continued_text(first, r.failure);
     }
+
+    r.is_about_servers = first != NULL;
+    for (size_t i = 0; i < json_array_size(failures); i++)
+        r.is_about_servers &= FIELD(json_array_get(failures, i), scenario_failure_object, is_about_servers);
     json_decref(failures);
     return r;
 }

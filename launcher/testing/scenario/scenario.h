@@ -37,6 +37,8 @@ void scenario_report(const char *name, bool passed, const char *is);
  * command. argv begins with the command. Call this before a child is started, because a child must record no failure.
  */
 json_t *scenario_call_begin(char **argv);
+/* States in that record that the condition of this process is about the servers alone. */
+void scenario_call_mark_servers(void);
 /* Adds that record to the same file if the exit code is a failure, and frees it. call may be NULL. */
 void scenario_call_end(json_t *call, int exit);
 
@@ -61,6 +63,7 @@ struct scenario_results {
     /* The first recorded failure, such as "line 4: wait znode /a" or "kill"; NULL if there is none */
     char *failure;
     char *advice; /* a message if the script has continued after that failure, else NULL */
+    bool is_about_servers; /* there are recorded failures, and each is a condition about the servers alone */
 };
 
 /* Reads the records of a script whose shell has exited with this code. */

@@ -15,6 +15,7 @@ struct test_result {
     const char *script; /* of --faults, or NULL */
     int script_exit;    /* `exit` of struct scenario_results */
     const char *script_failure, *script_advice; /* `failure` and `advice` of that struct */
+    bool script_is_about_servers;               /* `is_about_servers` of that struct */
     int64_t heal_us;                            /* when `run` has healed after a failed script; 0 if it has not */
     const char *skipped;                        /* why the script has skipped itself, or NULL */
     const char *engine;                         /* the value of --engine; NULL if all servers run zkserver */

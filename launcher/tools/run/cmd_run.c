@@ -318,6 +318,7 @@ static int report(const struct run_request *w, struct cluster_handle *ensemble)
                                      .script_exit = scenario.exit,
                                      .script_failure = results.failure,
                                      .script_advice = results.advice,
+                                     .script_is_about_servers = results.is_about_servers,
                                      .heal_us = heal.began_us,
                                      .skipped = skipped,
                                      .engine = other_engine(w, ensemble),

@@ -80,7 +80,7 @@ static void note_sessions_of_traffic(struct run_record *r, const char *folder, p
 void run_record_read(struct run_record *r, const char *folder, pid_t traffic)
 {
     enum { IDS = 256 };
-    *r = (struct run_record){.files = xcalloc(IDS, sizeof *r->files), .has_traffic = traffic != 0};
+    *r = (struct run_record){.files = xcalloc(IDS, sizeof *r->files)};
     char *traffic_root = traffic ? xasprintf(TRAFFIC_ROOT, (long)traffic) : NULL;
     if (traffic) note_sessions_of_traffic(r, folder, traffic);
     for (int id = 0; id < IDS; id++) {

@@ -15,7 +15,6 @@ struct run_record {
     struct traced_frame *frames; /* in order of time, without pings; they point into the files */
     size_t n, cap;
     struct map sessions; /* by id: whether it belongs to the test or to `traffic` */
-    bool has_traffic;    /* the clients of `traffic` have run beside the test */
 };
 
 /* Reads the records in the folder of a cluster. Servers of Apache ZooKeeper write none. traffic: the process of

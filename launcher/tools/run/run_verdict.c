@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "launcher/cluster/faults/fault.h"
 #include "launcher/history/requests/request_rows.h"
 #include "launcher/page/report.h"
 #include "launcher/protocol/event_line.h"
@@ -30,7 +31,7 @@ static bool is_test_client(void *arg, int64_t session, int64_t at_us)
 }
 
 /* Finds the most serious effect on a client of the test, and of several such effects the last one. Returns its
- * incident; without an effect, the last incident after the boot, or NULL. */
+ * incident, or NULL if no effect is recorded. */
 static const struct incident *find_effect(struct incident_verdict *worst, const struct incidents *in,
                                           const struct events_log *log, struct test_clients *clients)
 {
@@ -39,7 +40,7 @@ static const struct incident *find_effect(struct incident_verdict *worst, const 
     for (size_t i = 0; i < in->n; i++) {
         struct incident_verdict v =
             incident_verdict(&in->all[i], log, &(struct client_filter){is_test_client, clients});
-        if (v.effect < worst->effect || (i == 0 && v.effect == EFFECT_NONE)) {
+        if (v.effect < worst->effect || v.effect == EFFECT_NONE) {
             free(v.text);
             continue;
         }
@@ -105,7 +106,7 @@ static json_t *requests_json(const struct run_excerpt *x, const struct incident_
     rows_add_before(faulty, &x->log, x->at);
     if (x->hit) add_hit(faulty, x, v);
     if (v->cause == CAUSE_LOST_SESSION) rows_add_text(faulty, "note", "the session expires");
-    if (v->effect == EFFECT_DISCONNECTED) rows_add_text(faulty, "note", "the client reconnects");
+    if (v->has_reconnected) rows_add_text(faulty, "note", "the client reconnects");
     for (size_t i = next; i < next + ROWS_AFTER / 2 && i < x->log.n; i++) {
         json_t *row = rows_add_logged(faulty, &x->log, &x->log.list[i]);
         if (was_applied(v->cause) && &x->log.list[i] == repetition_of(x)) row_mark_hit(row, "repeated", NULL);
@@ -117,12 +118,33 @@ static json_t *requests_json(const struct run_excerpt *x, const struct incident_
 static void put_fault(struct bytes *b, const struct incident *i, const struct incident_verdict *v)
 {
     bool names_fault = v->effect == EFFECT_HIT || strcmp(i->kind, "expire") == 0 || strcmp(i->kind, "boot") == 0;
-    if (v->text && names_fault)
+    if (names_fault)
         bytes_printf(b, "%s.", v->text);
-    else if (v->text)
-        bytes_printf(b, "%s: %s.", i->what, v->text);
     else
-        bytes_printf(b, "%s. The servers have reported no effect of this fault on any client of the test.", i->what);
+        bytes_printf(b, "%s: %s.", i->what, v->text);
+}
+
+/* Appends a list of the faults, which calls none of them a cause. */
+static void put_faults(struct bytes *b, const struct incidents *in, const struct events_log *log)
+{
+    constexpr size_t most = 10;
+    size_t n = 0;
+    for (const struct incident *i = in->all; i < in->all + in->n; i++) {
+        if (incident_is_fault(i) && n++ < most) bytes_printf(b, "%s%s", n == 1 ? "Faults: " : "; ", i->what);
+
+        /* A fault during an outage has no incident of its own, and neither has one that waits for a request. */
+        int64_t last_op = FIELD(&log->events[i->cause], any_event, op);
+        for (const struct event_line *event = &log->events[i->cause]; event < &log->events[i->end]; event++) {
+            const char *verb = FIELD(event, any_event, verb), *command = FIELD(event, any_event, command);
+            bool is_fault = *command && fault_find(verb) && incident_kind_is_fault(verb);
+            if (!is_fault || FIELD(event, any_event, op) <= last_op) continue;
+            last_op = FIELD(event, any_event, op);
+            if (n++ < most) bytes_printf(b, "%s`%s`", n == 1 ? "Faults: " : "; ", command);
+        }
+    }
+
+    if (n > most) bytes_printf(b, "; and %zu more", n - most);
+    bytes_printf(b, n > 0 ? "." : "No fault was injected.");
 }
 
 /* Returns true if the sentence of put_fault() already states this cause. */
@@ -180,11 +202,10 @@ static void put_last_line(struct bytes *b, const struct bytes *output)
     bytes_free(&line);
 }
 
-/* Appends the assertions that have failed, or else the last line of the script. Returns false if only the length of an
- * outage was wrong, which no client can change. */
-static bool put_script_errors(struct bytes *b, const struct test_result *t)
+/* Appends the assertions that have failed, or else the last line of the script. */
+static void put_script_errors(struct bytes *b, const struct test_result *t)
 {
-    size_t i, failed = 0, outages = 0;
+    size_t i, failed = 0;
     const json_t *one;
     json_array_foreach(t->assertions, i, one)
     {
@@ -192,7 +213,6 @@ static bool put_script_errors(struct bytes *b, const struct test_result *t)
         const char *name = field_string(one, "name"), *is = field_string(one, "is");
         bytes_printf(b, "assert %s: %s%s\n", name, *is ? "it is " : "failed", is);
         failed++;
-        outages += strncmp(name, "outage", 6) == 0;
     }
 
     /* If the command has passed, the headline names the failure of the script. */
@@ -201,17 +221,24 @@ static bool put_script_errors(struct bytes *b, const struct test_result *t)
         bytes_printf(b, "%s\n", t->script_advice);
     else if (failed == 0 || is_script_broken(t))
         put_last_line(b, t->script_output);
-    return failed == 0 || outages < failed;
 }
 
-/* Appends the errors of the command and of the script. Returns true if a client can have caused them. */
-static bool put_errors(struct bytes *b, const struct test_result *t, struct slice output)
+/* Appends the errors of the command and of the script. */
+static void put_errors(struct bytes *b, const struct test_result *t, struct slice output)
 {
     enum { LONGEST = 400 };
     struct slice error = t->exit ? error_text_find(output).headline : SLICE_NULL;
     if (error.len > 0) bytes_printf(b, "%.*s\n", error.len < LONGEST ? error.len : LONGEST, (const char *)error.p);
-    bool by_client = t->script_exit != 0 && put_script_errors(b, t) && !is_script_broken(t);
-    return t->exit != 0 || by_client;
+    if (t->script_exit != 0) put_script_errors(b, t);
+}
+
+/* Returns true if an effect can explain the failure of the command or of the script. Lost writes are the only effect
+ * that can explain a condition about the servers. */
+static bool can_explain(const struct test_result *t, enum client_effect effect)
+{
+    if (t->exit != 0) return true;
+    if (t->script_exit == 0 || is_script_broken(t)) return false;
+    return !t->script_is_about_servers || effect == EFFECT_LOST;
 }
 
 json_t *run_verdict(const struct run_outcome *outcome, const struct events_log *log, const struct run_record *record,
@@ -225,23 +252,32 @@ json_t *run_verdict(const struct run_outcome *outcome, const struct events_log *
     struct run_excerpt excerpt;
     incidents_find(&in, log);
     const struct incident *incident = find_effect(&v, &in, log, &(struct test_clients){test, record});
+    bool explains = can_explain(test, v.effect);
+
+    /* Beside a failure of the servers alone, an effect on a client would read as its cause. */
+    const struct run_check *problem = run_outcome_problem(outcome);
+    bool has_failed_service = problem && problem->kind == CHECK_SERVICE;
+    if (test->script_is_about_servers && !explains && !has_failed_service) {
+        free(v.text);
+        v = (struct incident_verdict){0};
+        incident = NULL;
+    }
+
     run_record_excerpt(&excerpt, record, &v);
     if (test->exit) capture_plain(&output, test->output, TRACE_LINES);
     put_headline(&headline, outcome);
-    bool by_client = put_errors(&error, test, bytes_slice(&output));
+    put_errors(&error, test, bytes_slice(&output));
     run_outcome_put_problems(&error, outcome, "", NULL);
 
     /* The remedy for a lost connection is to repeat a request, so it needs one that was interrupted. */
     bool was_interrupted =
         v.effect != EFFECT_DISCONNECTED || excerpt.hit || error_text_find(bytes_slice(&output)).reported;
-    enum client_cause exact = by_client && was_interrupted ? exact_cause(&excerpt, v.cause) : CAUSE_NONE;
+    enum client_cause exact = explains && was_interrupted ? exact_cause(&excerpt, v.cause) : CAUSE_NONE;
     const struct client_cause_text *cause = &client_causes[exact];
     if (incident)
         put_fault(&text, incident, &v);
     else
-        bytes_printf(&text, "No fault was injected.");
-    if (incident && !v.text && record->has_traffic)
-        bytes_printf(&text, " The clients of `--traffic` are not part of the test, and can have been affected.");
+        put_faults(&text, &in, log);
     if (*cause->cause && !states_cause(&v, exact)) bytes_printf(&text, " %s", cause->cause);
     const char *remedy = cause->remedy;
     if (!*remedy && is_script_broken(test))

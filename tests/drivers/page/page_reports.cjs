@@ -173,7 +173,17 @@ module.exports = {
     const link = page.url();
     await page.goto("about:blank");
     await page.goto(link);
-    return { ...seen, linked: await chosen() };
+    const linked = await chosen();
+    const keepsLink = page.url() === link;
+
+    await page.getByRole("region", { name: "Trials" }).getByRole("button", { pressed: false }).click();
+    await page.reload();
+    return { ...seen, linked, keepsLink, reloaded: await chosen() };
+  },
+
+  /** Returns what a report of `explore` has not checked. */
+  async unchecked(page) {
+    return { text: await page.locator("#unchecked").innerText() };
   },
 
   /** Opens a large znode, and counts the presses of Tab to the first action. */

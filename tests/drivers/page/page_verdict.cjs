@@ -19,7 +19,8 @@ async function cardOf(page) {
 module.exports = {
   /** Runs steps, and returns the top card after each one. steps: JSON, a list of a command line and the patterns of the lines that the card
    * must get. The line "reload" reloads the page, "click NAME" presses "Expire session" for a service, "press LABEL" presses a button,
-   * "select TEXT" selects an entry of the history, and "look" does nothing. picture: a file for a screenshot of the last card, or "". */
+   * "server ID" selects a server, "open TITLE" opens a group of actions, "select TEXT" selects an entry of the history, and "look" does
+   * nothing. picture: a file for a screenshot of the last card, or "". */
   async verdicts(page, steps, picture, command, ...rest) {
     await page.emulateMedia({ reducedMotion: "reduce" });
     const cards = [];
@@ -34,6 +35,10 @@ module.exports = {
         await page.locator("#latest .headline", { hasText: "1 session expired" }).waitFor();
       } else if (verb === "press") {
         await page.getByRole("button", { name: operands.join(" "), exact: true }).first().press("Enter");
+      } else if (verb === "server") {
+        await page.locator(`.server[data-server="${operands[0]}"]`).press("Enter");
+      } else if (verb === "open") {
+        await page.locator("summary", { hasText: operands.join(" ") }).press("Enter");
       } else if (verb === "select") {
         await page.locator("#strip button", { hasText: operands[0] }).first().press("Enter");
       } else if (verb !== "look") {

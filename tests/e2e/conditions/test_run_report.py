@@ -29,6 +29,16 @@ client.create_async("/worker", ephemeral=True)
 lost.wait(60)
 """
 
+# Sets a watch, and exits with 1 when it loses its connection.
+FRAGILE = """import os, signal
+from kazoo.client import KazooClient
+client = KazooClient(os.environ["ZOOKEEPER_CONNECT"], timeout=20)
+client.start(60)
+client.add_listener(lambda _: os._exit(1))
+client.exists("/", watch=print)
+signal.pause()
+"""
+
 
 class Case(launcher_case.Case):
     def setUp(self):
@@ -134,6 +144,32 @@ class Verdict(Case):
         self.assertIn("new session", verdict["remedy"])
         self.assertIn("assert znode /worker", verdict["error"])
         self.assertIn(session, self.reported_test()["why"])
+
+    @harness.slow
+    def test_a_condition_about_the_servers_gets_no_cause_or_remedy_about_a_client(self):
+        for condition in "assert leader-changes = 7", "wait --timeout 100ms serving = 7", "wait --timeout 100ms role 1 observer":
+            with self.subTest(condition):
+                script = self.scenario(f"wait znode /worker\nexpire --owner /worker\n{condition}\n")
+                verdict = self.verdict_of("-n", "1", "--faults", script, "--", sys.executable, "-c", WORKER)
+                self.assertEqual((verdict["text"], verdict.get("remedy") or ""), ("Faults: 1 session expired with `expire`.", ""))
+
+    @harness.slow
+    def test_lost_writes_explain_a_condition_about_the_servers(self):
+        script = self.scenario("cli create /a\nlose-data all\nwait serving\nassert lost-writes = 0\n")
+        verdict = self.verdict_of("-n", "1", "--faults", script)
+        self.assertIn("lost", verdict["text"])
+        self.assertTrue(verdict["remedy"])
+
+    @harness.slow
+    def test_the_fault_that_has_cut_a_client_is_named_although_it_never_returns(self):
+        script = self.scenario("wait watches = 1\nkill leader\nwhile running; do sleep 0.05; done\nrestart 3\n")
+        verdict = self.verdict_of("--faults", script, "--", sys.executable, "-c", FRAGILE)
+        self.assertRegex(verdict["text"], r"^zoo3 \(leader\) killed with SIGKILL: the client of session 0x\w+ lost its connection to zoo\d\.$")
+
+    def test_without_an_effect_the_faults_are_listed(self):
+        verdict = self.verdict_of("--faults", self.scenario("kill 1\nkill 2\npause 3\nheal --all\nfalse\n"))
+        self.assertEqual(verdict["text"], "Faults: zoo1 killed with SIGKILL; zoo2 killed with SIGKILL; `pause 3`.")
+        self.assertNotIn("incident", verdict)
 
     def test_the_error_of_the_script_is_named(self):
         verdict = self.verdict_of("-n", "1", "--faults", self.scenario("kil leader\n"))

@@ -114,7 +114,7 @@ class Reset(Case):
         self.spawn("a", sample("a", "finish"))
         self.do("reset")
         self.await_state("a", "exited")
-        for command in "wait serving", "wait leader", "wait role 1 standalone", "wait running = 1":
+        for command in "wait serving", "wait leader", "wait role 1 standalone", "wait running = 1", "assert serving = 1":
             self.do(command)
         self.end_test(0)
 

@@ -41,7 +41,6 @@ class Election(browser.Browser):
     def test_another_fault_ends_the_replay_and_the_verdict_names_the_lost_quorum(self):
         seen = self.see("noQuorum", program("pseudo-cluster"), "-C", self.page(3))
         self.assertIn("1 of 3", seen["verdict"])
-        self.assertNotIn("no effect", seen["verdict"])
         self.assertEqual((seen["replays"], seen["election"]), (False, False))
 
     def test_the_label_of_a_server_is_the_zxid_of_its_vote(self):

@@ -94,6 +94,11 @@ class Verdicts(browser.Browser):
                 self.assertIn([*usual, "set /visits = 1 ok reply lost"], seen["rows"])
                 self.assertEqual("Without the" in seen["card"], bool(usual))
 
+    def test_a_report_of_explore_with_a_finding_lists_the_faults_that_were_left_out(self) -> None:
+        pay = report_program.write_pay(self)
+        self.report("explore", "--faults", "reply lost", "--", *pay)
+        self.assertIn("Left out by --faults", self.see("unchecked")["text"])
+
     def test_a_drill_has_its_table_and_both_routines(self):
         path = os.path.join(self.folder, "report.html")
         program_text = "import os, signal, kazoo.client as k; c = k.KazooClient(os.environ['ZOOKEEPER_CONNECT'], 4); c.start(60)\n" \
@@ -114,6 +119,7 @@ class Verdicts(browser.Browser):
         self.assertIn("--only 'SNAP leader sync-sent kill'", seen["chosen"])
         self.assertEqual(seen["linked"], seen["chosen"])
         self.assertNotEqual(seen["linked"], seen["opened"])
+        self.assertEqual((seen["keepsLink"], seen["reloaded"]), (True, seen["opened"]))
         self.assertIn("step sync-sent", seen["incidents"])
         self.assertNotIn("history-stored", seen["incidents"])
 

@@ -88,7 +88,6 @@ class Services(Spawning, browser.Browser):
         seen = self.see("serviceCrash", worker["pid"])
         self.assertRegex(seen["card"], "(?si)kill leader.*" + re.escape(recorded.crash_of("worker")))
         self.assertIn(MARKUP, seen["card"])
-        self.assertNotIn("no effect", seen["card"])
         self.assertEqual((seen["row"].split(), seen["markup"]), (["worker", "crashed", "(exit", "3)"], 0))
         self.assertEqual((seen["header"], seen["count"]), ("Writes available", "0 of 1 run, 1 crashed"))
 

@@ -150,11 +150,46 @@ class Verdict(browser.Browser):
             attempt.sendall(struct.pack(">i", len(request)) + request)
         wait_for("the reconnect", lambda: self.objects(folder, "timeline", "--last", "1")[0]["clients"]["sessions_resumed"])
 
-        card, = self.cards(folder, ["press Heal", "^healed: zoo3", "no effect on a client"])
+        card, = self.cards(folder, ["press Heal", "^healed: zoo3"])
         resumed, = self.objects(folder, "timeline", "--last", "1")
         self.assertIn("session-resumed", [event["fact"] for event in resumed["facts"]])
-        self.assertEqual((card["lines"], resumed["verdict"], resumed["clients"]["sessions_left"], resumed["clients"]["sessions_resumed"]),
-                         ([], None, 0, 0))
+        self.assertEqual((card["lines"], card["effect"]), ([], ""))
+        self.assertEqual((resumed["verdict"], resumed["clients"]["sessions_left"], resumed["clients"]["sessions_resumed"]), (None, 0, 0))
+
+    def test_a_cut_connection_is_an_effect_although_its_client_never_returns(self) -> None:
+        folder = self.page(3)
+        alone, = self.cards(folder, ["kill 1", "^zoo1 killed"])
+        self.assertEqual(alone["effect"], "")
+
+        host, _, port = self.status(folder)["servers"][2]["client"].rpartition(":")
+        for fault in "drop-clients all", "kill 3":
+            with self.subTest(fault), socket.create_connection((host, int(port))) as client:
+                client.sendall(struct.pack(">iiqiqi16s", 44, 0, 0, 40000, 0, 16, bytes(16)))
+                session, = struct.unpack(">12xq", client.recv(20, socket.MSG_WAITALL))
+                card, = self.cards(folder, [fault, f"session {session:#x} lost its connection to zoo3"])
+                self.assertEqual(card["remedy"], "")
+                self.ok(folder, "heal", "--all")
+
+    def test_a_service_that_was_stopped_before_a_fault_is_no_part_of_its_verdict(self) -> None:
+        folder = self.cluster()
+        self.ok(folder, "up", "3", "--set", "maxSessionTimeout=10000")
+        self.open(folder)
+        for name in "stopped", "crashed", "running":
+            self.spawn(folder, name, "careful")
+        pid, = (service["pid"] for service in self.status(folder)["services"] if service["name"] == "crashed")
+        os.kill(pid, signal.SIGKILL)
+        wait_for("the crash", lambda: "crashed" in [service["state"] for service in self.status(folder)["services"]])
+        self.ok(folder, "stop", "service:stopped")
+        self.ok(folder, "kill", "leader")
+        self.ok(folder, "wait", "ephemerals", "=", "1", "--timeout", "60s")
+        self.assertEqual(self.objects(folder, "timeline", "--last", "1")[0]["clients"]["sessions_expired"], 2)
+
+        card, = self.cards(folder, ["look", "^running reconnected"])
+        self.assertEqual(([line.split()[0] for line in card["lines"]], card["effect"], card["remedy"]), (["running"], "", ""))
+
+    def test_the_verdict_of_a_full_disk_names_the_disk(self) -> None:
+        folder = self.page(3)
+        self.cards(folder, ["server 1"], ["open Disk and clock"], ["press Disk full", "^zoo1"], ["cli --server 3 create /a", "^zoo1 crashed .* disk"])
 
     def test_a_write_of_traffic_gets_no_remedy_and_a_heal_repeats_no_crash(self) -> None:
         folder = self.page(3)

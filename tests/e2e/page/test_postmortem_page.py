@@ -25,9 +25,9 @@ class OutageReport(browser.Browser):
         self.report("kill-leader")
         seen = self.see("outageElsewhere")
         outages = [incident for incident in seen["incidents"] if incident["length"]]
+        self.assertEqual(len(outages), 1, "the election with which the logs begin is no outage")
         self.assertIn(f"from {outages[0]['time'][-8:]}.", seen["headline"])
-        for incident in outages:
-            self.assertAlmostEqual(milliseconds(incident["phases"]), milliseconds(incident["length"]), delta=100)
+        self.assertAlmostEqual(milliseconds(outages[0]["phases"]), milliseconds(outages[0]["length"]), delta=100)
         self.assertEqual(sorted(re.search("leader|follower", server)[0] for server in seen["servers"]), ["follower", "follower", "leader"], seen)
 
     def test_a_report_without_an_outage_has_the_conclusions_of_the_text(self) -> None:

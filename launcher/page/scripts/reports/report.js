@@ -46,6 +46,9 @@ function showIncidentsOf(cell) {
   for (const id of ["stage", "happened"]) at(id).hidden = own.length === 0;
   at("incidents").replaceChildren(...own.map((incident) => drawIncident(incident, choose, { opened: new Set([incident.incident]), link: incidentLink(incident) })));
   if (own.length > 0) play(own[0]);
+
+  // A reload opens the trial that the address names. A link into this trial keeps its event.
+  if (parseMoment(location.hash)?.trial !== trial) history.replaceState(null, "", formatIncident(trial, own[0]?.incident ?? 1));
 }
 
 /** Shows the event that the address names. */
@@ -93,12 +96,13 @@ const drawResults = (results) =>
 
 const findings = (explored?.findings ?? []).map((finding, i) => drawVerdict(finding, `f${i + 1}`));
 const results = explored?.results.length > 0 && drawResults(explored.results);
+const unchecked = explored?.unchecked && html("section", { id: "unchecked" }, html("h2", {}, "Limits of this exploration"), html("pre", {}, explored.unchecked));
 
 document.title = verdict ? plainText(verdict.headline) : explored ? `explore: ${name}` : `Timeline of ${name}`;
 at("latest").before(...[
   verdict && (verdict.outage ? drawOutageReport(verdict) : drawVerdict(verdict, "verdict")), test && drawTest(test), drawRecordedServices(incidents),
   ...(recovery ? drawRecovery(recovery, showIncidentsOf) : []),
-  ...(explored?.tool === "drill" ? [results, ...findings] : [...findings, results]),
+  ...(explored?.tool === "drill" ? [results, ...findings] : [...findings, unchecked, results]),
 ].filter(Boolean));
 document.body.classList.add("report");
 for (const id of ["writes", "older", "replay-live"]) at(id).hidden = true;

@@ -9,6 +9,7 @@
 
 struct explore_page_fields {
     const char *summary;
+    const char *unchecked; /* the lines about the gaps, if the page has no verdict that lists them */
     json_t *findings, *results, *gaps;
 };
 
@@ -138,8 +139,9 @@ void explore_report_result(struct explore_report *r, const struct explored *x, s
     bytes_free(&result);
 }
 
-/* Returns the verdict with which the page begins; NULL if it begins with the first finding. */
-static json_t *overall_verdict(const struct explore_ending *e)
+/* Returns the verdict with which the page begins; NULL if it begins with the first finding. gaps: their lines, or
+ * NULL. */
+static json_t *overall_verdict(const struct explore_ending *e, const char *gaps)
 {
     const struct explore_summary *s = e->summary;
     if (e->why)
@@ -150,25 +152,28 @@ static json_t *overall_verdict(const struct explore_ending *e)
             .remedy =
                 s->failure ? "Make the command pass with `pseudo-cluster run -n 1`, then explore it again." : NULL});
     if (s->findings > 0) return NULL;
-    struct bytes gaps = {0};
-    summary_put_gaps(&gaps, s);
-    json_t *verdict = report_verdict_json(&(struct report_verdict){
+    return report_verdict_json(&(struct report_verdict){
         .is_good = e->exit == EXIT_DONE,
         .headline = e->exit == EXIT_DONE ? "No defect was found" : "No defect was found, but not all faults were tried",
         .text = s->faults > 0 ? e->counts : NULL,
-        .details = gaps.len > 0 ? bytes_text(&gaps) + 1 : NULL});
-    bytes_free(&gaps);
-    return verdict;
+        .details = gaps});
 }
 
 void explore_report_end(struct bytes *page, struct explore_report *r, const struct explore_ending *e)
 {
     report_begin(r);
-    json_t *verdict = overall_verdict(e);
-    json_t *explored = OBJECT(explore_page_fields, (summary, e->summary->faults > 0 ? e->counts : ""),
-                              (findings, r->findings), (results, r->results), (gaps, gaps_json(&e->summary->gaps)));
+    struct bytes lines = {0};
+    summary_put_gaps(&lines, e->summary);
+    const char *gaps = lines.len > 0 ? bytes_text(&lines) + 1 : NULL; /* without the first newline */
+    const char *unchecked = gaps && e->summary->findings > 0 ? gaps : "";
+
+    json_t *verdict = overall_verdict(e, gaps);
+    json_t *explored =
+        OBJECT(explore_page_fields, (summary, e->summary->faults > 0 ? e->counts : ""), (unchecked, unchecked),
+               (findings, r->findings), (results, r->results), (gaps, gaps_json(&e->summary->gaps)));
     report_page_put(page, &(struct report){.name = e->command, .verdict = verdict, .explored = explored});
     json_decref(verdict);
     json_decref(explored);
+    bytes_free(&lines);
     *r = (struct explore_report){0};
 }

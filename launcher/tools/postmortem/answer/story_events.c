@@ -129,8 +129,10 @@ static void emit_term(struct event_maker *m, const struct term *t, int64_t first
     }
 }
 
+/* fields: those of an outage, or an empty object for the time before the first leader, which is no outage. */
 static void emit_unavailable(struct event_maker *m, const struct outage *o, json_t *fields)
 {
+    bool is_boot = !FIELD_HAS(fields, inferred_event, outage);
     const struct story *s = m->story;
     const struct term *t = o->term == NO_TERM ? NULL : &s->terms[o->term];
     bool leader_ran = t && ((t->stop && t->stop->line.kind == LINE_LEADER_STOP && t->stop->at_us < o->until_us) ||
@@ -139,9 +141,11 @@ static void emit_unavailable(struct event_maker *m, const struct outage *o, json
     FIELDS_SET(fields, inferred_event, (cause, outage_cause_name(cause)), (text, outage_cause_text(cause)));
     emit(m, TRACE_UNAVAILABLE, o->since_us, 0, fields);
     struct events_log *log = m->log;
-    log->outages = array_room(log->outages, log->n_outages, sizeof *log->outages);
-    log->outages[log->n_outages++] =
-        (struct events_outage){0, o->since_us, o->until_us < FOREVER ? o->until_us : 0, cause};
+    if (!is_boot) {
+        log->outages = array_room(log->outages, log->n_outages, sizeof *log->outages);
+        log->outages[log->n_outages++] =
+            (struct events_outage){0, o->since_us, o->until_us < FOREVER ? o->until_us : 0, cause};
+    }
     if (o->until_us == FOREVER) return;
     emit(m, TRACE_WRITE, o->until_us, story_leader_at(s, o->until_us),
          OBJECT(inferred_event, (unavailable_us, o->until_us - o->since_us), (inferred, "writes are available")));
