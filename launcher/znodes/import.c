@@ -254,6 +254,7 @@ static int tell(struct importing *i, const struct znode_writer *w, bool over)
     i->im->created = done->created;
     i->im->changed = done->changed;
     i->im->removed = done->removed;
+    i->im->unknown = writer_unknown(w);
     if (over) return 0;
     struct bytes b = {0};
     char *unraised = failed ? sequences_failure(&i->sequences, failed->path, err) : NULL;
@@ -264,16 +265,20 @@ static int tell(struct importing *i, const struct znode_writer *w, bool over)
         const struct file_znode *z = failed->type == OP_DELETE ? NULL : znode_file_find(i->f, failed->path);
         for (size_t k = 0; k < sizeof names / sizeof *names; k++)
             if (names[k].type == failed->type) doing = names[k].doing;
-        bytes_printf(&b, "cannot %s %s", doing, failed->path);
+        bool is_lost = err == ZK_CONNECTION_LOSS;
+        bytes_printf(&b, "%s %s %s", is_lost ? "no reply to the request to" : "cannot", doing, failed->path);
         if (z && i->f->form == ZNODES_EXPORTED) bytes_printf(&b, " (znodes[%zu])", z->place);
         bytes_printf(&b, ": %s", zk_error_text(err));
     } else {
         bytes_printf(&b, "interrupted");
     }
     bytes_printf(&b, "; done: %zu created, %zu changed, %zu removed", done->created, done->changed, done->removed);
-    if (writer_check_result(w)) bytes_printf(&b, "; %zu sent without a reply", writer_check_result(w));
     size_t all = i->f->n - i->kept, rest = all - i->im->left_out - done->created - done->changed;
-    bytes_printf(&b, "; %zu of the %zu znodes in the file were not written", rest, all);
+    bytes_printf(&b, "; ");
+    if (i->im->unknown)
+        bytes_printf(&b, "the result of %zu operation%s is unknown, so up to ", i->im->unknown, plural(i->im->unknown));
+    bytes_printf(&b, "%zu of the %zu znodes in the file were not written", rest, all);
+    sequences_put_low(&b, &i->sequences, writer_is_waiting(w) ? NULL : i->zk, i->f);
     *i->why = bytes_text(&b);
     return failed ? EXIT_FAILED : EXIT_INTERRUPTED;
 }
@@ -314,7 +319,7 @@ static int write_all(struct importing *i, char *const *others, size_t n_others)
                                 i->fates[k].only_acl);
     int exit = tell(i, w, writer_wait(w) && ok);
     writer_free(w);
-    if (!exit) sequences_verify(s, i->zk, i->im);
+    if (!exit && !i->im->versions) sequences_verify(s, i->zk, i->im);
     return exit;
 }
 
@@ -329,7 +334,7 @@ int import_znodes(struct import *im, struct zk *zk, const struct znode_file *f, 
     i.present = xcalloc(f->n + 1, sizeof *i.present);
     int exit = im->mode == IMPORT_REPLACE ? import_list_all(zk, &others, why) : look(&i);
     if (!exit) exit = check_parents(&i);
-    if (!exit && !im->versions) exit = sequences_plan(&i.sequences, zk, f, im, rules, i.present, why);
+    if (!exit) exit = sequences_plan(&i.sequences, zk, f, im, rules, i.present, why);
     if (!exit) interrupt_note();
     if (!exit) exit = write_all(&i, others.paths, others.n);
     zk_walk_free(&others);

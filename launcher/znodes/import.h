@@ -43,6 +43,7 @@ struct import {
     bool versions;   /* the caller sets the counters afterwards (versions.h), so the client does not raise them */
     bool has_marks;  /* the leader applies the marks of wire/counter_mark.h */
     size_t created, changed, removed, left_out;
+    size_t unknown; /* after a failure: the operations that the servers may or may not have applied */
 
     /* The parents whose counters stay lower than in the file, and the first of them, borrowed from the file. */
     struct {
@@ -106,7 +107,10 @@ bool writer_wait(struct znode_writer *w);
 const struct written *writer_done(const struct znode_writer *w);
 /* Returns the operation that failed, with its error; NULL if there is none. Its type is OP_SET_ACL for an ACL. */
 const struct zk_op *writer_failed(const struct znode_writer *w, int32_t *err);
-/* Returns the number of operations that were sent but have no response. */
-size_t writer_check_result(const struct znode_writer *w);
+/* Returns the number of operations whose result is unknown: their response is pending, or was lost with a connection.
+ */
+size_t writer_unknown(const struct znode_writer *w);
+/* Returns true if a response is pending. After writer_wait(), this means that the servers have stopped replying. */
+bool writer_is_waiting(const struct znode_writer *w);
 
 #endif

@@ -197,13 +197,17 @@ static int raise_counters(struct once *o, char **why)
     ok = writer_wait(w) && ok;
 
     int32_t err;
-    bool has_failed = writer_failed(w, &err) != NULL;
+    bool has_failed = writer_failed(w, &err) != NULL, is_silent = writer_is_waiting(w);
     writer_free(w);
     if (ok) return 0;
 
-    *why = xasprintf("the znodes were replaced, but the parents of sequential znodes may lack their counters and ACLs "
-                     "(%s); repeat the import",
-                     has_failed ? zk_error_text(err) : "interrupted");
+    struct bytes b = {0};
+    bytes_printf(&b,
+                 "the znodes were replaced, but the parents of sequential znodes may lack their counters and ACLs "
+                 "(%s); repeat the import",
+                 has_failed ? zk_error_text(err) : "interrupted");
+    sequences_put_low(&b, s, is_silent ? NULL : o->zk, o->f);
+    *why = bytes_text(&b);
     return has_failed ? EXIT_FAILED : EXIT_INTERRUPTED;
 }
 

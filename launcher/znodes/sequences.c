@@ -7,9 +7,10 @@
 #include <string.h>
 
 #include "base/xalloc.h"
+#include "os/clock.h"
 #include "tree/versions.h"
 
-enum { DIGITS = 10, READS_AT_ONCE = 1000 };
+enum { DIGITS = 10, READS_AT_ONCE = 1000, SILENCE_MS = 5000 };
 
 /* The lowest number whose first digit is not 0. Such a name is more often a timestamp than a sequence number. */
 enum { GUESSED_END = 1000 * 1000 * 1000 };
@@ -184,8 +185,8 @@ static bool lets_child_pass(const struct file_znode *z, const struct import_rule
            (acl_allows(&rules->auth, acl, PERM_CREATE, ids) && acl_allows(&rules->auth, acl, PERM_DELETE, ids));
 }
 
-/* Marks the creations. After each one, the counter is above the numbers that were written, so an interrupted import
- * leaves no queue that issues an existing name. The last child of a parent brings the counter of the file. */
+/* Marks the creations. A sequential child raises the counter above its own number, because an earlier multi can fail,
+ * and another client can create children. The last child of a parent brings the counter of the file. */
 static void plan_marks(struct sequences *s, const struct znode_file *f, const struct present_znode *present)
 {
     size_t *marked = xcalloc(s->n + 1, sizeof *marked);
@@ -201,9 +202,9 @@ static void plan_marks(struct sequences *s, const struct znode_file *f, const st
         bool can_be_exact = !q->present.is_unreadable && q->present.counter + (int64_t)q->created <= q->counter;
         if (can_be_exact && q->expected == q->counter) {
             s->children[k].mark = COUNTER_KEEP;
-        } else if (++q->expected < least) {
+        } else {
             s->children[k].mark = (int32_t)least;
-            q->expected = least;
+            if (++q->expected < least) q->expected = least;
         }
     }
     free(marked);
@@ -284,13 +285,15 @@ int sequences_plan(struct sequences *s, struct zk *zk, const struct znode_file *
     for (size_t k = 0; k < f->n; k++)
         if (s->children[k].parent && !(present && present[k].exists)) s->children[k].parent->created++;
 
+    /* --versions sets the counters after the last write, so it needs the marks only for a failure before that. */
+    if (im->has_marks) plan_marks(s, f, present);
+    if (im->versions) return 0;
+
     int exit = 0;
-    if (im->has_marks) {
-        plan_marks(s, f, present);
+    if (im->has_marks)
         plan_passing_marks(s, rules);
-    } else {
+    else
         exit = plan_passing_series(s, rules, why);
-    }
 
     for (struct sequence *q = s->list; q < s->list + s->n; q++)
         if (q->passing > 0)
@@ -358,6 +361,106 @@ void sequences_verify(const struct sequences *s, struct zk *zk, struct import *i
     }
     while (pending > 0) zk_step(zk, -1);
     free(all);
+}
+
+/* --- after a failure --- */
+
+/* The result of `exists` for a list of paths. Replies arrive in the order of the requests. */
+struct inspection {
+    struct present_znode *found;
+    size_t sent, answered;
+    int64_t until_ms;
+    bool has_failed;
+};
+
+static void on_inspected(void *arg, const struct zk_reply *reply)
+{
+    struct inspection *i = arg;
+    if (reply->err == ZK_OK || reply->err == ZK_NO_NODE)
+        i->found[i->answered] = present_znode_of(reply);
+    else if (reply->err != ZK_NO_AUTH)
+        i->has_failed = true;
+    i->answered++;
+    i->until_ms = clock_ms() + SILENCE_MS;
+}
+
+/* Returns an entry for each path, which the caller frees. A path without a result counts as an unreadable znode. If the
+ * servers fail to reply, *zk becomes NULL, and later calls send nothing. */
+static struct present_znode *inspect(struct zk **zk, const char *const *paths, size_t n)
+{
+    struct inspection i = {.found = xcalloc(n + 1, sizeof *i.found), .until_ms = clock_ms() + SILENCE_MS};
+    for (size_t k = 0; k < n; k++) i.found[k] = (struct present_znode){.exists = true, .is_unreadable = true};
+
+    while (*zk && i.answered < n) {
+        while (i.sent < n && i.sent - i.answered < READS_AT_ONCE)
+            zk_exists(*zk, paths[i.sent++], NULL, on_inspected, &i);
+        int64_t left = i.until_ms - clock_ms();
+        if (left > 0) zk_step(*zk, (int)left);
+        if (left > 0 && !i.has_failed) continue;
+
+        zk_drop_callbacks(*zk, &i);
+        *zk = NULL;
+    }
+    return i.found;
+}
+
+/* Returns false if the server does not confirm that it has applied all committed writes. */
+static bool catch_up(struct zk *zk)
+{
+    struct zk_answer a = {0};
+    zk_sync(zk, "/", zk_answer_take, &a);
+    int32_t err = zk_await_within(zk, &a, SILENCE_MS);
+    zk_answer_free(&a);
+    return err == ZK_OK;
+}
+
+void sequences_put_low(struct bytes *b, const struct sequences *s, struct zk *zk, const struct znode_file *f)
+{
+    const char **paths = xcalloc(f->n + 1, sizeof *paths);
+    size_t *places = xcalloc(s->n + 1, sizeof *places), n = 0;
+    for (size_t i = 0; i < s->n; i++) {
+        places[i] = n;
+        if (s->list[i].next > 0) paths[n++] = s->list[i].path;
+    }
+    if (zk && n > 0 && !catch_up(zk)) zk = NULL;
+    struct present_znode *parents = inspect(&zk, paths, n);
+
+    /* A counter is too low if it has not passed the number of a child that exists. */
+    size_t *owners = xcalloc(f->n + 1, sizeof *owners);
+    n = 0;
+    for (size_t k = 0; s->children && k < f->n; k++) {
+        const struct sequence *q = s->children[k].parent;
+        if (!q || q->next == 0) continue;
+
+        const struct present_znode *parent = &parents[places[q - s->list]];
+        int64_t number = number_of(slice_str(f->list[k].path));
+        if (!parent->exists || number < parent->counter || number >= q->next) continue;
+        owners[n] = (size_t)(q - s->list);
+        paths[n++] = f->list[k].path;
+    }
+    struct present_znode *children = inspect(&zk, paths, n);
+
+    struct bytes names = {0};
+    bool *is_named = xcalloc(s->n + 1, sizeof *is_named), is_certain = true;
+    for (size_t k = 0; k < n; k++) {
+        if (!children[k].exists || is_named[owners[k]]) continue;
+        is_named[owners[k]] = true;
+        is_certain &= !children[k].is_unreadable && !parents[places[owners[k]]].is_unreadable;
+        bytes_printf(&names, "%s%s", names.len ? ", " : "", s->list[owners[k]].path);
+    }
+    if (names.len)
+        bytes_printf(b,
+                     "; sequential creates can fail until `import --merge` of this file succeeds and repairs the next "
+                     "sequence number, which %s too low below %s",
+                     is_certain ? "is" : "may be", bytes_text(&names));
+
+    bytes_free(&names);
+    free(is_named);
+    free(children);
+    free(owners);
+    free(parents);
+    free(places);
+    free(paths);
 }
 
 /* --- in a tree --- */

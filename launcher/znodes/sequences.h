@@ -70,6 +70,9 @@ struct zk_op sequence_delete_op(const struct sequence *q);
 char *sequences_failure(const struct sequences *s, const char *path, int32_t err);
 /* Reads the counters after the import, and stores in im->lower which of them are lower than in the file. */
 void sequences_verify(const struct sequences *s, struct zk *zk, struct import *im);
+/* Appends to the message of a failed import the parents whose counters have not passed an imported child, and the
+ * repair. A parent that cannot be checked is named as uncertain. zk is NULL if the servers have stopped replying. */
+void sequences_put_low(struct bytes *b, const struct sequences *s, struct zk *zk, const struct znode_file *f);
 void sequences_free(struct sequences *s);
 
 /* Raises the counters in a tree that contains the imported znodes, and is about to be written as a snapshot. Sets

@@ -13,10 +13,11 @@
 static const struct {
     const char *name;
     int32_t least;
+    bool gives_sequence; /* the next sequence number depends on it */
 } counter_rows[COUNTERS] = {
-    [COUNTER_VERSION] = {"version", INT32_MIN},   [COUNTER_CVERSION] = {"cversion", INT32_MIN},
-    [COUNTER_AVERSION] = {"aversion", INT32_MIN}, [COUNTER_CHILDREN] = {"children", 0},
-    [COUNTER_SEQUENCE] = {"sequence", 0},
+    [COUNTER_VERSION] = {"version", INT32_MIN, false},   [COUNTER_CVERSION] = {"cversion", INT32_MIN, true},
+    [COUNTER_AVERSION] = {"aversion", INT32_MIN, false}, [COUNTER_CHILDREN] = {"children", 0, true},
+    [COUNTER_SEQUENCE] = {"sequence", 0, true},
 };
 
 /* --- reading --- */
@@ -58,13 +59,39 @@ static void note_wrong(struct znode_file *f, const struct file_znode *z, char *w
     free(wrong);
 }
 
-void reading_counters(struct znode_file *f, struct file_znode *z, json_t *stat)
+static bool gives_sequence(const char *key)
+{
+    for (enum counter i = 0; i < COUNTERS; i++)
+        if (strcmp(key, counter_rows[i].name) == 0) return counter_rows[i].gives_sequence;
+    return false;
+}
+
+char *reading_counters(struct znode_file *f, struct file_znode *z, json_t *stat)
 {
     if (stat && !json_is_object(stat)) note_wrong(f, z, xstrdup("stat is not an object"));
 
-    /* Only --versions rejects a wrong field. Another import still needs the other counters. */
-    for (void *at = json_object_iter(stat); at; at = json_object_iter_next(stat, at))
-        note_wrong(f, z, read_counter(&z->counters, json_object_iter_key(at), json_object_iter_value(at)));
+    /* Without its counter, a queue would issue existing names. Only --versions rejects any other wrong field. */
+    for (void *at = json_object_iter(stat); at; at = json_object_iter_next(stat, at)) {
+        const char *key = json_object_iter_key(at);
+        char *wrong = read_counter(&z->counters, key, json_object_iter_value(at));
+        if (wrong && gives_sequence(key)) return wrong;
+        note_wrong(f, z, wrong);
+    }
+    return NULL;
+}
+
+char *reading_root_sequence(struct znode_file *f, const json_t *value)
+{
+    if (!value) return NULL;
+
+    struct file_counters root = {0};
+    char *wrong = read_counter(&root, counter_rows[COUNTER_SEQUENCE].name, value);
+    f->root_sequence = root.values[COUNTER_SEQUENCE];
+    if (!wrong) return NULL;
+
+    free(wrong);
+    return xasprintf("root_sequence, the next sequence number below /, must be an integer from 0 to %" PRId32,
+                     INT32_MAX);
 }
 
 static bool has_counters(const struct file_znode *z)

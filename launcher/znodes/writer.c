@@ -35,6 +35,7 @@ struct znode_writer {
     size_t passing; /* the number of answered operations on passing children */
     struct list flights;
     size_t under_way;
+    size_t lost; /* the number of sent operations whose response was lost with a connection */
     struct written done;
     struct zk_op failed;
     int32_t err;
@@ -111,6 +112,7 @@ static void on_multi(void *arg, const struct zk_reply *reply)
         bad = k;
     }
 
+    if (reply->unknown) f->of->lost += f->n;
     bool is_tolerated = f->purpose.optional && reply->err == ZK_OK && err != ZK_OK;
     if (is_tolerated) f->purpose.optional->is_rejected = true;
     land(f, is_tolerated ? ZK_OK : err, bad);
@@ -162,7 +164,9 @@ bool writer_put_passing(struct znode_writer *w, struct sequence *q)
 
 static void on_acl(void *arg, const struct zk_reply *reply)
 {
-    land(arg, reply->err, 0);
+    struct flight *f = arg;
+    if (reply->unknown) f->of->lost += f->n;
+    land(f, reply->err, 0);
 }
 
 bool writer_put_acl(struct znode_writer *w, const char *path, struct vector acl, bool is_change)
@@ -198,7 +202,12 @@ const struct zk_op *writer_failed(const struct znode_writer *w, int32_t *err)
     return w->err ? &w->failed : NULL;
 }
 
-size_t writer_check_result(const struct znode_writer *w)
+size_t writer_unknown(const struct znode_writer *w)
 {
-    return w->under_way;
+    return w->under_way + w->lost;
+}
+
+bool writer_is_waiting(const struct znode_writer *w)
+{
+    return w->under_way > 0;
 }

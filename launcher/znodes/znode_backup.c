@@ -69,19 +69,24 @@ static json_t *row_of(const struct backup *b, const json_t *value)
     return row;
 }
 
-/* Reads the counters of a zoocreeper backup. Its numbers were decoded as reals. */
-static void take_counters(struct znode_file *f, struct file_znode *z, const json_t *value)
+/* Reads the counters of a zoocreeper backup. Its numbers were decoded as reals. Returns like reading_counters(). */
+static char *take_counters(struct znode_file *f, struct file_znode *z, const json_t *value)
 {
     static const char *const names[] = {"version", "cversion", "aversion"};
     json_t *stat = json_object();
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-        const json_t *counter = json_object_get(value, names[i]);
+        json_t *counter = json_object_get(value, names[i]);
         double number = json_number_value(counter);
-        if (json_is_number(counter) && number >= INT32_MIN && number <= INT32_MAX)
+        bool fits = json_is_number(counter) && number >= INT32_MIN && number <= INT32_MAX;
+        bool is_cversion = counter && strcmp(names[i], "cversion") == 0;
+        if (is_cversion && (!fits || number != (double)(json_int_t)number))
+            json_object_set(stat, names[i], counter); /* reading_counters() rejects it */
+        else if (fits)
             json_object_set_new(stat, names[i], json_integer((json_int_t)number));
     }
-    reading_counters(f, z, stat);
+    char *wrong = reading_counters(f, z, stat);
     json_decref(stat);
+    return wrong;
 }
 
 enum backup_row backup_take(struct znode_file_reader *r, struct file_znode *z, const json_t *value)
@@ -92,7 +97,7 @@ enum backup_row backup_take(struct znode_file_reader *r, struct file_znode *z, c
     json_t *row = b ? row_of(b, value) : NULL;
     char *wrong = row ? reading_content(r->f, z, row) : NULL;
     z->is_from_backup = true;
-    if (b) take_counters(r->f, z, value);
+    if (b && !wrong) wrong = take_counters(r->f, z, value);
     if (wrong) reading_wrong(r, z, xasprintf("in this backup of %s, %s", b->program, wrong));
     if (!b)
         reading_wrong(

@@ -134,35 +134,61 @@ static int by_path(const void *a, const void *b)
     return strcmp(((const struct file_znode *)a)->path, ((const struct file_znode *)b)->path);
 }
 
-void add_missing_parents(struct znode_file_reader *r)
+/* The limit for the paths of all missing parents together. Their length is the square of the depth of a path. */
+enum { MISSING_MIB_MOST = 128 };
+
+/* The parents that a file does not contain. Each is the beginning of a path in the file. */
+struct missing_parents {
+    struct slice *list;
+    size_t n, room;
+    size_t bytes; /* the sum of their lengths */
+};
+
+/* Adds the missing parents of a path, except those of the path before it in the sorted file. The descendants of a znode
+ * are neighbours there, so no parent is added twice. Returns false if the parents exceed the limit. */
+static bool find_missing(struct missing_parents *m, const struct znode_file *f, const char *path, const char *before)
+{
+    size_t shared = 1;
+    while (path[shared] && path[shared] == before[shared]) shared++;
+    if (!strchr(path + shared, '/')) return true;
+
+    bool fits = true;
+    char *parent = xstrdup(path);
+    for (char *slash = strchr(parent + shared, '/'); slash && fits; slash = strchr(slash + 1, '/')) {
+        *slash = '\0';
+        bool is_missing = !znode_is_servers_own(parent) && !znode_file_find(f, parent);
+        *slash = '/';
+        if (!is_missing) continue;
+
+        if (m->n == m->room) m->list = xrealloc(m->list, (m->room = 2 * m->room + 64) * sizeof *m->list);
+        m->list[m->n++] = slice_of(path, (size_t)(slash - parent));
+        m->bytes += (size_t)(slash - parent);
+        fits = m->bytes <= (size_t)MISSING_MIB_MOST << 20;
+    }
+    free(parent);
+    return fits;
+}
+
+char *add_missing_parents(struct znode_file_reader *r)
 {
     struct znode_file *f = r->f;
-    struct znode_file given = *f;
-    size_t last = SIZE_MAX; /* index of the last parent that was added for a znode; its own parents follow */
-    for (size_t i = 0; i < given.n; i++) {
-        size_t before = f->n;
-        char *path = znode_parent(f->list[i].path);
-        while (!znode_is_servers_own(path) && !znode_file_find(&given, path) &&
-               (last == SIZE_MAX || strcmp(f->list[last].path, path) != 0)) {
-            char *above = znode_parent(path);
-            add_implied(r, path);
-            path = above;
-            given.list = f->list; /* it may have moved */
-        }
-        free(path);
-        if (f->n > before) last = before;
+    struct missing_parents m = {0};
+    char *why = NULL;
+    for (size_t i = 0; i < f->n && !why; i++) {
+        const char *path = f->list[i].path;
+        if (find_missing(&m, f, path, i > 0 ? f->list[i - 1].path : "/")) continue;
+
+        enum { SHOWN_BYTES = 60 };
+        size_t shown = strnlen(path, SHOWN_BYTES);
+        while ((path[shown] & 0xc0) == 0x80) shown--; /* keeps a character of UTF-8 whole */
+        why = xasprintf(
+            "%s: %.*s%s: the paths of the missing parents exceed the limit of %d MiB in total; use paths with "
+            "fewer levels, or several smaller files",
+            r->file, (int)shown, path, path[shown] ? "..." : "", MISSING_MIB_MOST);
     }
-    if (f->n == given.n) return;
-    qsort(f->list, f->n, sizeof *f->list, by_path);
-    /* The same parent may have been added for znodes that are not neighbours. */
-    size_t n = 0;
-    for (size_t i = 0; i < f->n; i++) {
-        if (n > 0 && strcmp(f->list[n - 1].path, f->list[i].path) == 0) {
-            free(f->list[i].path);
-            free((void *)f->list[i].data.p);
-        } else {
-            f->list[n++] = f->list[i];
-        }
-    }
-    f->n = n;
+
+    for (size_t i = 0; i < m.n && !why; i++) add_implied(r, xasprintf("%.*s", SLICE_ARG(m.list[i])));
+    if (m.n > 0 && !why) qsort(f->list, f->n, sizeof *f->list, by_path);
+    free(m.list);
+    return why;
 }

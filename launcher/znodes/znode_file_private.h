@@ -38,8 +38,11 @@ const char *reading_path_problem(const char *path);
 bool znode_is_made_by_servers(const char *path);
 /* Reads the data, the ACL and the kind of a row. Returns NULL, or an error message that the caller frees. */
 char *reading_content(struct znode_file *f, struct file_znode *z, const json_t *row);
-/* Reads the counters in the field stat, which may be NULL. An error is stored in f->wrong_stat (versions.c). */
-void reading_counters(struct znode_file *f, struct file_znode *z, json_t *stat);
+/* Reads the counters in the field stat, which may be NULL. Returns an error message, which the caller frees, if the
+ * next sequence number cannot be read. Stores any other error in f->wrong_stat, and returns NULL (versions.c). */
+char *reading_counters(struct znode_file *f, struct file_znode *z, json_t *stat);
+/* Reads the field root_sequence, which may be NULL. Returns NULL, or an error message that the caller frees. */
+char *reading_root_sequence(struct znode_file *f, const json_t *value);
 /* Stores the first error in a row; steals the message. */
 void reading_wrong(struct znode_file_reader *r, const struct file_znode *z, char *problem);
 
@@ -51,8 +54,9 @@ struct slice data_of_value(const json_t *value, const char *from, const char *to
 void row_take_value(json_t *row, const char *from);
 /* Reads an object of paths and data, from its first path on. Returns false with r->why if it is not valid JSON. */
 bool read_by_path(struct znode_file_reader *r);
-/* Adds the parents that the file does not contain. The znodes are sorted by path before and after it. */
-void add_missing_parents(struct znode_file_reader *r);
+/* Adds the parents that the file does not contain. The znodes are sorted by path before and after it. Returns NULL, or
+ * an error message that the caller frees if their paths are too long in total. */
+char *add_missing_parents(struct znode_file_reader *r);
 
 enum backup_row {
     BACKUP_NONE,   /* the value is the data itself */

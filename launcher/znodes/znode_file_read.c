@@ -149,8 +149,8 @@ static char *read_znode(struct znode_file *f, struct file_znode *z, json_t *row)
     const char *problem =
         strlen(z->path) != json_string_length(path) ? "contains a zero byte" : reading_path_problem(z->path);
     if (problem) return xstrdup(problem);
-    reading_counters(f, z, json_object_get(row, "stat"));
-    return reading_content(f, z, row);
+    char *wrong = reading_counters(f, z, json_object_get(row, "stat"));
+    return wrong ? wrong : reading_content(f, z, row);
 }
 
 /* Sorts parents before children, because a parent's path is a prefix of its children's paths. */
@@ -396,7 +396,7 @@ static char *check_all(struct znode_file_reader *r)
     if (f->n > 1) qsort(f->list, f->n, sizeof *f->list, by_path);
     why = check_twice(f, r->file);
     if (!why && f->form != ZNODES_EXPORTED && f->n == 0) why = xasprintf("%s: contains no znodes", r->file);
-    if (!why && f->form != ZNODES_EXPORTED) add_missing_parents(r);
+    if (!why && f->form != ZNODES_EXPORTED) why = add_missing_parents(r);
     return why;
 }
 
@@ -436,8 +436,9 @@ int znode_file_parse(struct znode_file *f, const char *file, struct bytes *text,
     r.end = r.at + bytes_waiting(&r.text);
     if (read_fields(&r)) r.why = check_head(&r);
     if (!r.why) r.why = check_all(&r);
-    json_int_t root_sequence = json_integer_value(json_object_get(r.head, "root_sequence"));
-    if (root_sequence > 0 && root_sequence <= INT32_MAX) f->root_sequence = (int32_t)root_sequence;
+    char *wrong = r.why ? NULL : reading_root_sequence(f, json_object_get(r.head, "root_sequence"));
+    if (wrong) r.why = xasprintf("%s: %s", file, wrong);
+    free(wrong);
     free(r.wrong);
     json_decref(r.head);
     bytes_free(&r.text);

@@ -84,7 +84,7 @@ static int replace_in_steps(struct file_import *job, struct zk *zk, char **why)
         progress_begin("importing %s", job->file);
         exit = import_znodes(&job->im, zk, &job->f, &job->rules, why);
         const struct import *im = &job->im;
-        bool changed = im->created || im->changed || im->removed;
+        bool changed = im->created || im->changed || im->removed || im->unknown;
         if (exit && changed) {
             char *told = advice_after(xasprintf("%s; the previous znodes were saved to %s; restore them", *why, former),
                                       advice_new(job->ensemble.cluster.call, "import --replace %s", former));

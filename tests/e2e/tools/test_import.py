@@ -322,6 +322,22 @@ class ByHand(Case):
         self.assertEqual(self.lines(folder, "import", self.write(json.dumps(many)), "--replace")[0]["created"], MANY + 8)
         self.assertEqual(self.data(folder)["/d/e3/n3"], b"3")
 
+    @harness.slow
+    def test_the_missing_parents_have_a_limit(self):
+        folder = self.up(1)
+        for paths in ["/a" * 100000], ["/\u20ac" * 1000000], ["/p%d" % i + "/a" * 2000 for i in range(100)]:
+            process = self.start(folder, "import", self.write(json.dumps([{"path": path} for path in paths])), stderr=subprocess.STDOUT)
+            self.assertRegex(process.stdout.read(), r"^[^\n]{,300} 128 MiB .*\n$")
+            _, status, used = os.wait4(process.pid, 0)
+            self.assertEqual(os.WEXITSTATUS(status), 1)
+            self.assertLess(used.ru_maxrss * (1 if sys.platform == "darwin" else 1024), 1 << 29)
+
+        # A parent counts once. Other names can sort between a znode and its descendants.
+        paths = ["/d" * 1000 + "/n%d/x" % i for i in range(200)] + ["/a/b/c", "/a/b-/c", "/a/b.", "/a/b0/c", "/a-/b", "/a/b/c/d/e"]
+        parents = {path[:end] for path in paths for end in range(1, len(path)) if path[end] == "/"}
+        result = self.lines(folder, "import", self.write(json.dumps(dict.fromkeys(paths))))[0]
+        self.assertEqual(result["created"], len(parents | set(paths)))
+
     def test_a_folder_of_files(self):
         folder = self.up(1)
         top = os.path.join(self.folder, "etc")
@@ -385,6 +401,28 @@ class Told(Case):
         self.ok(folder, "heal")
         zk.sync("/")
         self.assertEqual(len([r for r in self.lines(folder, "tree")[1:] if r["path"].startswith("/d")]), created)
+
+    @harness.slow
+    def test_a_lost_reply_has_an_unknown_result(self):
+        folder = self.up(3)
+        self.ok(folder, "slow", "all", "--delay", "30ms")
+        jobs = [{"path": "/q", "stat": {"sequence": 70000}}] + [{"path": "/q/job-%010d" % n} for n in range(10000, 69999)]
+        process = self.start(folder, "import", self.file(jobs), stderr=subprocess.PIPE, stdin=subprocess.DEVNULL)
+        self.addCleanup(process.stderr.close)
+        zk = self.zk(folder)
+        wait_for("a part to be written", lambda: zk.exists("/q"))
+        self.ok(folder, "kill", "leader")
+        _, err = process.communicate(timeout=DEADLINE)
+        counts = re.search(r"(\d+) operations is unknown, so up to (\d+) of the 60000 ", err)
+        self.assertTrue(process.returncode == 1 and counts, err)
+
+        self.ok(folder, "heal")
+        zk = self.zk(folder)
+        zk.sync("/")
+        unknown, most = map(int, counts.groups())
+        self.assertIn(59999 - zk.exists("/q").numChildren, range(most - unknown, most + 1), err)
+        self.assertNotIn("is too low", err)
+        zk.create("/q/job-", sequence=True)
 
     def until(self, fd, pattern):
         """Reads the terminal until the pattern is found, and returns the output."""

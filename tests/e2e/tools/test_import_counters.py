@@ -11,6 +11,7 @@ import jvm
 import mixed
 import wire
 from kazoo.client import KazooClient
+from kazoo.security import make_acl
 
 MARKS_PRESENT = 0x70636E74  # lib/wire/counter_mark.h
 
@@ -84,6 +85,61 @@ class Counters(data_case.Case):
 
     def test_a_random_tree(self) -> None:
         self.check_import(self.up(1), 0)
+
+    def check_failure(self, target: str, seed: int, *options: str) -> set[str]:
+        """Lets one multi fail. Returns the parents that the message names, which must be those with a low counter."""
+        file, _ = self.export_random(seed)
+        with open(file) as f:
+            export = json.load(f)
+        rnd = random.Random(seed)
+
+        # Both queues fill several multis. The highest number of /mixed precedes other names, which must not raise its counter.
+        jobs = [f"j-{number:010d}" for number in range(1200)]
+        for queue, names in ("/jobs", jobs), ("/mixed", ["a-0000001200", *jobs[1:]]):
+            export["znodes"] += [{"path": queue, "stat": {"sequence": 1201}}, *({"path": f"{queue}/{name}"} for name in names)]
+        paths = sorted(row["path"] for row in export["znodes"])
+        queue, reach = (("/jobs", 1000), ("/mixed", 50))[seed % 2]
+        closed = rnd.choice([path for path in paths if path.startswith(queue + "/")][:reach]) + "x"
+        export["znodes"].append({"path": closed + "/forbidden"})
+        with open(file, "w") as f:
+            json.dump(export, f)
+
+        zk = self.zk(target)
+        for parent in "/jobs", "/mixed":
+            zk.create(parent)
+        zk.create(closed, acl=[make_acl("world", "anyone", read=True, admin=True)])
+        message = " ".join(self.refused(target, "import", "--merge", file, *options, code=1).split())
+        named = set(message.partition("is too low below ")[2].split(", ")) - {""}
+        self.assertEqual("--merge" in message, bool(named), message)
+
+        def low_parents() -> set[str]:
+            zk.sync("/")
+            found = counters(zk)
+            numbered = [re.fullmatch(r"(.*)/[^/]*(\d{10})", path) for path in found]
+            return {m[1] or "/" for m in numbered if m and int(m[2]) >= found[m[1] or "/"]}
+
+        self.assertEqual(low_parents(), named, f"seed {seed}: {message}")
+        self.assertNotIn("/jobs", named)
+        queues = {os.path.dirname(path) for path in paths if path[-10:].isdigit()}
+        for parent in sorted(queues - named):
+            if zk.exists(parent):
+                for prefix in "ajmz":
+                    zk.delete(zk.create(f"{parent.rstrip('/')}/{prefix}-", sequence=True))
+
+        zk.set_acls(closed, [make_acl("world", "anyone", all=True)])
+        self.ok(target, "import", "--merge", file)
+        self.assertEqual(low_parents(), set(), f"seed {seed}")
+        zk.stop()
+        return named
+
+    @harness.slow
+    def test_a_random_multi_fails(self) -> None:
+        named: set[str] = set()
+        for seed in range(10, 14):
+            target = self.up(1, f"target{seed}")
+            named |= self.check_failure(target, seed, *(["--versions"] if seed >= 12 else []))
+            self.ok(target, "down")
+        self.assertIn("/mixed", named)
 
     @harness.slow
     def test_random_trees_in_each_mode(self) -> None:

@@ -143,6 +143,21 @@ class Sequences(Case):
         highest = max(int(name[-10:]) for name in zk.get_children("/q") if name[-1] != "x")
         self.assertEqual((highest < 7500, self.next_number(zk, "/q")), (True, highest + 1))
 
+    def test_a_counter_that_cannot_be_read(self):
+        folder = self.up(1)
+        for field, value in ("cversion", "8"), ("cversion", 8.0), ("children", None), ("children", -1), ("sequence", 2**31):
+            self.assertRegex(self.refused(folder, "import", self.file([{"path": "/q", "stat": {field: value}}]), code=1), "/q: .*" + field)
+        export = {"format": "pseudo-cluster znodes", "version": 1, "znodes": [{"path": "/q"}]}
+        for value in "8", 8.0, -1:
+            self.assertIn("root_sequence", self.refused(folder, "import", self.file(dict(export, root_sequence=value)), code=1))
+        for value in "8", 8.5, 2**31:
+            backup = {"/q": {"data": None, "acls": [], "czxid": 5, "cversion": value}}
+            self.assertRegex(self.refused(folder, "import", self.file(backup), code=1), "/q: .*cversion")
+        self.assertIsNone(self.zk(folder).exists("/q"))
+
+        self.ok(folder, "import", self.file([{"path": "/q", "stat": {"version": "1", "aversion": 1.0, "size": [], "sequence": 8}}]))
+        self.assertEqual(self.next_number(self.zk(folder), "/q"), 8)
+
     def test_a_backup_without_counters(self):
         folder = self.up(1)
         self.ok(folder, "import", self.file(zk_shell("/q", "/q/job-0999999998", "/times/1700000000", "/job-0000000050")))
@@ -191,3 +206,11 @@ class Sequences(Case):
 
         self.ok(folder, "import", "--replace", self.file(queue("/closed", 8, [7], acl=["world:anyone:cr"])))
         self.assertEqual((self.next_number(zk, "/closed"), zk.get_acls("/closed")[0][0].perms), (8, 5))
+
+        # The passing children of a new parent are the last writes, so a failure leaves its counter too low.
+        zk.create("/shut", acl=[make_acl("world", "anyone", read=True, admin=True)])
+        path = self.file(queue("/jobs", 1600, range(1000, 1600)) + [{"path": "/shut/n%d" % n} for n in range(6000)])
+        self.assertRegex(self.refused(folder, "import", path, code=1), r"`import --merge`.* is too low below /jobs\n")
+        zk.set_acls("/shut", [make_acl("world", "anyone", all=True)])
+        self.ok(folder, "import", "--merge", path)
+        self.assertEqual(self.next_number(zk, "/jobs"), 1600)
