@@ -160,8 +160,8 @@ const struct command cmd_drill = {
              "  pseudo-cluster drill --load ./load.sh --check ./check.sh -- ./start.sh\n"
              "\n"
              "Exit codes: 0 no fault has failed, 1 a fault has failed, or a report was not written, 2 usage, 4 the "
-             "service fails or ends without a fault, --load cannot run, or each fault was omitted, 125 an ensemble did "
-             "not start or has failed.\n",
+             "service fails or ends without a fault, --load cannot run, or each fault was omitted and reply-lost "
+             "has reset no connections, 125 an ensemble did not start or has failed.\n",
     .operands = OPERANDS_COMMAND,
     .operand_rows = OPERAND_ROWS(OPERAND("command", PARAM_TEXT, .repeats = true)),
     .run = run_drill,
