@@ -7,6 +7,7 @@
 #include "base/xalloc.h"
 #include "launcher/disks/disk_backend.h"
 #include "store/apache/apache_files.h"
+#include "store/apache/since_import.h"
 #include "store/layout.h"
 #include "tree/tree.h"
 
@@ -156,4 +157,12 @@ enum disk_status disk_check(struct disk_place place, enum disk_use use, char **w
         status = disk_records(&d, d.summary.covered, INT64_MAX, NULL, NULL, why);
     disk_close(&d);
     return status;
+}
+
+enum presence disk_find_newer(struct disk_place place)
+{
+    const enum import_change change =
+        (place.format == DISK_APACHE ? import_change_of_apache : import_change_of_own)(place.data_dir, place.log_dir);
+    if (change == IMPORT_UNKNOWN) return PRESENCE_UNKNOWN;
+    return change == IMPORT_CHANGED ? PRESENCE_YES : PRESENCE_NO;
 }

@@ -130,4 +130,8 @@ enum disk_use {
 /* Checks whether a disk is fit for a use. It can read all files, so the supervisor's loop must not call it. */
 enum disk_status disk_check(struct disk_place place, enum disk_use use, char **why);
 
+/* Examines a disk with the files of both engines. Returns whether the files in place.format have changes of znodes
+ * that the other format lacks. It can load a tree, so the supervisor's loop must not call it. */
+enum presence disk_find_newer(struct disk_place place);
+
 #endif

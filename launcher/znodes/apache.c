@@ -17,6 +17,7 @@
 #include "launcher/terminal/talk.h"
 #include "os/files/text.h"
 #include "store/apache/apache_files.h"
+#include "store/layout.h"
 #include "tree/digest.h"
 #include "wire/apache_files.h"
 
@@ -138,8 +139,25 @@ static uint64_t digest_recompute(const struct tree *t)
     return sum;
 }
 
+/* With a separate dataLogDir, a dataDir has no data before its first snapshot. */
+static bool is_folder_of_zkserver(const char *dir)
+{
+    if (access(dir, R_OK | X_OK) != 0) return false;
+
+    char *log_dir = apache_log_dir(dir);
+    bool is = apache_barrier_exists(dir) || store_has_own(dir, dir) || layout_has_log(log_dir);
+    free(log_dir);
+    return is;
+}
+
 int apache_write(const struct state *s, const char *dir, char **why)
 {
+    /* zkserver would ignore the new files, and Apache ZooKeeper would ignore each later write of zkserver. */
+    if (is_folder_of_zkserver(dir)) {
+        *why = xasprintf("%s is a data folder of zkserver; choose an empty folder", dir);
+        return EXIT_REFUSED;
+    }
+
     char *data = xasprintf("%s/version-2", dir), *name = xasprintf("snapshot.%" PRIx64, (uint64_t)s->zxid);
     int exit = 0;
     if ((mkdir(dir, 0777) != 0 && errno != EEXIST) || (mkdir(data, 0777) != 0 && errno != EEXIST)) {

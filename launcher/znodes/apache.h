@@ -9,7 +9,8 @@
 char *apache_log_dir(const char *dir);
 
 /* Writes a state to version-2 in dir: a snapshot, a log with the transactions that still exist, and the epoch files.
- * Creates dir if it does not exist. It must not contain data. Returns an exit code, with *why on failure. */
+ * Creates dir if it does not exist. It must not contain data, or be a dataDir of zkserver. Returns an exit code, with
+ * *why on failure. */
 int apache_write(const struct state *s, const char *dir, char **why);
 
 #endif

@@ -55,7 +55,7 @@ static bool read_level(struct znode_file_reader *r, const char *path, const stru
 static const char *servers_file(const char *path)
 {
     if (fnmatch("*/snapshot.*.db", path, 0) == 0 || fnmatch("*/" LOG_LINK, path, 0) == 0 ||
-        fnmatch("*/" LOG_FILE, path, 0) == 0)
+        fnmatch("*/" LOG_FILE, path, 0) == 0 || fnmatch("*/" APACHE_BARRIER, path, 0) == 0)
         return "this is the data folder of zkserver; use `up --like SOURCE --data-from DIR`";
     if (fnmatch("*/version-2/snapshot.*", path, 0) == 0 || fnmatch("*/version-2/log.*", path, 0) == 0)
         return "this is the data folder of Apache ZooKeeper; use `import --apache DIR`";

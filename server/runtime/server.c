@@ -31,6 +31,8 @@
 #include "runtime/server_private.h"
 #include "runtime/stand_in.h"
 #include "store/apache/apache_files.h"
+#include "store/apache/since_import.h"
+#include "store/start/advice.h"
 
 static supervision_open *supervised_by;
 
@@ -158,7 +160,7 @@ static int open_security(struct zkserver *s)
 static bool refuse_apache(struct zkserver *s)
 {
     const char *data_dir = s->conf->data_dir, *log_dir = s->conf->data_log_dir;
-    if (!store_has_apache(data_dir, log_dir) || store_has_own(data_dir, log_dir)) return false;
+    if (store_has_own(data_dir, log_dir)) return false;
     char *import = call_text("import", s->conf), *rebuild = call_text("rebuild", s->conf);
     char *instead = s->conf->core.standalone
                         ? xstrdup("")
@@ -170,6 +172,24 @@ static bool refuse_apache(struct zkserver *s)
     free(instead);
     free(import);
     free(rebuild);
+    return true;
+}
+
+/* Refuses to start if Apache ZooKeeper has changed znodes since the import, because its files can have the only copy of
+ * these writes. */
+static bool refuse_newer_apache(struct zkserver *s)
+{
+    const char *data_dir = s->conf->data_dir, *log_dir = s->conf->data_log_dir;
+    const enum import_change change = import_change_of_apache(data_dir, log_dir);
+    s->is_apache_imported = change == IMPORT_UNCHANGED;
+    if (change != IMPORT_CHANGED) return false;
+
+    struct bytes text = {0};
+    char *import = call_text("import", s->conf);
+    advise_on_newer_apache(&text, data_dir, log_dir, import);
+    server_fail(s, EXIT_DATA_DIR, "%s", bytes_text(&text));
+    bytes_free(&text);
+    free(import);
     return true;
 }
 
@@ -196,7 +216,8 @@ struct store *server_open_store(const struct zkserver *s, char **why)
 static int open_disk(struct zkserver *s)
 {
     char *why = NULL;
-    if (refuse_apache(s)) return -1;
+    bool has_apache = store_has_apache(s->conf->data_dir, s->conf->data_log_dir);
+    if (has_apache && (refuse_apache(s) || refuse_newer_apache(s))) return -1;
 
     s->store = server_open_store(s, &why);
     if (!s->store) server_fail(s, EXIT_DATA_DIR, "%s", why);
@@ -247,14 +268,26 @@ static int bind_ports(struct zkserver *s)
     return 0;
 }
 
-/* Warns if dataDir also contains data of Apache ZooKeeper, which this server does not read. */
-static void warn_of_apache(struct zkserver *s)
+static void keep_apache_out(const struct zkserver *s)
 {
-    if (!store_has_apache(s->conf->data_dir, s->conf->data_log_dir)) return;
+    char *why = NULL;
+    if (apache_barrier_write(s->conf->data_dir, &why) != 0)
+        log_line(LOG_WARN_LINE, "do not start Apache ZooKeeper on this dataDir, where it would serve an empty tree: %s",
+                 why);
+    free(why);
+}
+
+/* Warns of the data of Apache ZooKeeper in dataDir, which this server does not read. */
+static void warn_of_apache(const struct zkserver *s)
+{
+    const char *advice =
+        s->is_apache_imported
+            ? "delete only the files log.<zxid> and snapshot.<zxid>"
+            : "keep the files log.<zxid> and snapshot.<zxid>, which may have writes that were not imported";
     log_line(LOG_WARN_LINE,
              "%s/version-2 contains data of Apache ZooKeeper, which this server ignores. Its own data are in the same "
-             "folder: delete only the files log.<zxid> and snapshot.<zxid>",
-             s->conf->data_dir);
+             "folder: %s",
+             s->conf->data_dir, advice);
 
     /* The import may have been interrupted, or made by a release that stored the log outside version-2. */
     char *why = NULL;
@@ -325,7 +358,10 @@ static int begin(struct zkserver *s, const struct store_epochs *epochs)
     jvm_log_ignored();
     if (s->security.tls_doubt) log_line(LOG_WARN_LINE, "%s", s->security.tls_doubt);
     if (s->security.sasl_doubt) log_line(LOG_WARN_LINE, "%s", s->security.sasl_doubt);
-    warn_of_apache(s);
+    if (store_has_apache(s->conf->data_dir, s->conf->data_log_dir))
+        warn_of_apache(s);
+    else
+        keep_apache_out(s);
     if (store_warning(s->store)) log_line(LOG_WARN_LINE, "%s", store_warning(s->store));
     members_open(s);
     s->certs = certs_watch(s->loop, &s->security, s->conf);

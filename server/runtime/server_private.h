@@ -53,6 +53,7 @@ struct zkserver {
     } refusals[REASON_COUNT]; /* the refused clients of the present second */
     size_t n_start_warnings;
     bool mutes_warnings; /* start_warning_send() drops the present warnings */
+    bool is_apache_imported; /* the files of Apache ZooKeeper in dataDir have no change that the import lacks */
 };
 
 /* Logs an event of the kind TRACE_CLIENT_REFUSED, and sends it to the supervisor (refusals.c). */

@@ -43,6 +43,7 @@ static const struct known_name {
     {WAL_SYNCED, IN_VERSION_2, FILES_SCRATCH, 0},
     {LOG_SALVAGED, IN_VERSION_2, FILES_SCRATCH, 0},
     {DAMAGE_FOUND, IN_VERSION_2, FILES_SCRATCH, 0},
+    {APACHE_BARRIER, IN_VERSION_2, FILES_SCRATCH, 0},
     {LOG_FILE ".new", IN_VERSION_2, FILES_DRAFT, 0},
 
     {LOG_LINK, IN_TOP, FILES_LOG, 0},
@@ -316,8 +317,9 @@ bool server_files_exist(const char *dir, unsigned kinds)
     struct found_files found;
     bool exist = find_files(&found, dir, kinds, NULL) != 0;
 
-    /* An empty file and a link without a file contain no data. */
+    /* An empty file, a link without a file, and the barrier contain no data. */
     for (size_t i = 0; i < found.n && !exist; i++) {
+        if (file_name_matches("*/" APACHE_BARRIER, found.at[i].path)) continue;
         int64_t size;
         exist = dir_file_size(found.at[i].path, &size, NULL) != 0 || size > 0;
     }

@@ -22,6 +22,9 @@
 /* An empty file in version-2: a running server has found damage, so the next check reads the whole log. */
 #define DAMAGE_FOUND "damage.found"
 
+/* A file in dataDir/version-2 that prevents a start of Apache ZooKeeper, which logs this name (apache_files.h). */
+#define APACHE_BARRIER "snapshot.-2.data-of-zkserver--convert-with--pseudo-cluster-export--apache"
+
 /* The log in version-2 that a salvage is about to install (check/salvage.c). */
 #define LOG_SALVAGED "salvaged.sqlite"
 
@@ -58,7 +61,8 @@ unsigned server_inner_file_kind(const char *name);
 /* Returns whether this is the name of such a file. */
 bool server_file_is_dropped(const char *name);
 
-/* Returns whether a folder contains files of these kinds. Returns true if the folder cannot be listed. */
+/* Returns whether a folder contains files of these kinds, except APACHE_BARRIER. Returns true if the folder cannot be
+ * listed. */
 bool server_files_exist(const char *dir, unsigned kinds);
 
 /* Deletes the files of these kinds. The deletion is not synced. */

@@ -109,6 +109,14 @@ class Go(user_project.Case):
         self.shell(f"cd {user}; go mod init user; go mod edit -replace example.test/library=../library; GOPROXY=off go mod tidy")
         self.assertNotIn("pseudocluster", (user / "go.mod").read_text())
 
+    def test_the_line_for_ci(self):
+        page = (user_project.TOP / "docs/testing-your-service.md").read_text()
+        project = self.root / "ci"
+        self.write("../ci/library/library.go", "package library\n\nconst Servers = 1\n")
+        self.write("../ci/e2e/library_test.go", LIBRARY_TEST)
+        self.shell(f"cd {project}; go mod init example.test; mkdir tools; ln -s {self.clone} tools/pseudo-cluster")
+        self.assertIn("ok ", self.shell(f"cd {project}; export GOFLAGS=-vet=off; " + re.search(r"(?m)^go mod edit .*", page)[0]))
+
     @harness.nightly
     def test_trimpath(self):
         self.assert_passes("-run Survives -trimpath")

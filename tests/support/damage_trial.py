@@ -34,6 +34,7 @@ def write(member: Member, rnd: random.Random, acknowledged: dict[str, bytes]) ->
 def damage(member: Member, rnd: random.Random) -> str:
     """Damages one file before the zeros with which a server extends it in advance. Returns a description."""
     files = [file for file in sorted(pathlib.Path(member.folder, "version-2").iterdir()) if file.stat().st_size > 0]
+    files = [file for file in files if not file.name.startswith("snapshot.-2")]  # it contains no data
     is_log = [file.name.startswith("log.") and not file.name.endswith("-shm") for file in files]
     file, = rnd.choices(files, [8 if log else 1 for log in is_log])
     with file.open("r+b") as f:

@@ -96,7 +96,7 @@ class Cluster:
 
     def in_snapshot(self, server: int) -> int:
         """Returns the number of writes in the newest snapshot."""
-        newest = max((int(file.name.split(".")[1], 16) for file in self.files(server).glob("snapshot.*") if file.suffix != ".tmp"), default=0)
+        newest = max((int(file.name.split(".")[1], 16) for file in self.files(server).glob("snapshot.[0-9a-f]*") if file.suffix != ".tmp"), default=0)
         return sum(zxid <= newest for zxid in self.zxids)
 
     def logged(self, server: int) -> set[str]:

@@ -24,6 +24,7 @@ static bool make_plan(struct plan *p, struct cluster *c, size_t n, const char *a
 
     /* The members determine which data folders matter. */
     survey_read(&p->survey, c, &p->leaving);
+    survey_compare_engines(&p->survey, c);
     survey_read_previous(&p->survey, c);
     survey_read_imports(&p->survey, c, &p->site);
 

@@ -67,6 +67,22 @@ static void warn_of_masked_acls(const struct masked_acls *masked)
     bytes_free(&b);
 }
 
+static void count_ttl(void *count, const struct znode *n)
+{
+    if (znode_owner(n) != OWNER_CONTAINER) ++*(size_t *)count;
+}
+
+static void warn_of_ttl_znodes(const struct tree *tree)
+{
+    size_t n = 0;
+    tree_each_expiring(tree, count_ttl, &n);
+    if (n > 0)
+        talk_warning("export",
+                     "the data contain %zu TTL znode%s. Set extendedTypesEnabled=true in each zoo.cfg, or Apache "
+                     "ZooKeeper treats TTL znodes as ephemeral",
+                     n, plural(n));
+}
+
 static int export(const struct globals *g, const struct export_options *opts, const struct state *s,
                   const struct source *from, const char *file)
 {
@@ -84,6 +100,7 @@ static int export(const struct globals *g, const struct export_options *opts, co
     if (!exit && n_masked > 0) warn_of_masked_acls(&masked);
     masked_acls_free(&masked);
     if (exit) return talk_fail(exit, why);
+    if (opts->apache) warn_of_ttl_znodes(s->tree);
 
     /* Standard output contains the export, so a summary goes to standard error, and only if it reports a gap. */
     bool is_piped = file && strcmp(file, "-") == 0, has_changed = s->remote && s->read_from != s->zxid;

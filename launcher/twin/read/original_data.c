@@ -16,6 +16,7 @@
 #include "os/files/folder.h"
 #include "os/files/real_path.h"
 #include "store/layout.h"
+#include "store/server_files.h"
 
 /* --- znodes as `import` reads them --- */
 
@@ -57,6 +58,7 @@ static void look(struct data_folders *f, const char *path, int depth)
     char *inner = xasprintf("%s/version-2", path);
     struct folder_list files = folder_list(inner);
     for (size_t i = 0; i < files.n; i++) {
+        if (strcmp(files.names[i], APACHE_BARRIER) == 0) continue;
         at.snapshots |= strncmp(files.names[i], "snapshot.", 9) == 0;
         at.logs |= strncmp(files.names[i], "log.", 4) == 0;
     }

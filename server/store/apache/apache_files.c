@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
+#include "os/files/file.h"
 #include "store/dir.h"
 #include "store/server_files.h"
 
@@ -118,8 +119,7 @@ bool store_has_apache(const char *data_dir, const char *log_dir)
 #define GUARD        "snapshot.-2"
 #define SNAPSHOT_END "\0\0\0\1/"
 enum { END_LEN = sizeof SNAPSHOT_END - 1, PURGE_KEEPS_LEAST = 3 };
-static const char guard_text[] =
-    "This file is no snapshot. It prevents zkCleanup.sh from deleting the log of zkserver.\n" SNAPSHOT_END;
+#define GUARD_TEXT "This file is no snapshot. It prevents zkCleanup.sh from deleting the log of zkserver.\n"
 
 bool apache_snapshot_may_be_whole(const char *path)
 {
@@ -134,18 +134,26 @@ bool apache_snapshot_may_be_whole(const char *path)
     return has_end && memcmp(end, SNAPSHOT_END, END_LEN) == 0;
 }
 
+/* Writes a file that Apache ZooKeeper takes for a complete snapshot. */
+static int write_false_snapshot(const char *path, const char *text, char **why)
+{
+    struct bytes b = {0};
+    bytes_put(&b, text, strlen(text));
+    bytes_put(&b, SNAPSHOT_END, END_LEN);
+
+    errno = ENOSPC; /* a short write sets no errno */
+    int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0644);
+    bool is_written = fd >= 0 && write(fd, b.data, b.len) == (ssize_t)b.len;
+    int rc = is_written ? 0 : dir_failed(why, errno, "%s cannot be written", path);
+    if (fd >= 0) close(fd);
+    bytes_free(&b);
+    return rc;
+}
+
 static int write_guard(const char *folder, char **why)
 {
     char *path = xasprintf("%s/" GUARD, folder);
-    int rc = 0;
-    if (!apache_snapshot_may_be_whole(path)) {
-        const ssize_t len = sizeof guard_text - 1;
-        errno = ENOSPC; /* a short write sets no errno */
-        int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
-        bool is_written = fd >= 0 && write(fd, guard_text, (size_t)len) == len;
-        if (!is_written) rc = dir_failed(why, errno, "%s cannot be written", path);
-        if (fd >= 0) close(fd);
-    }
+    int rc = apache_snapshot_may_be_whole(path) ? 0 : write_false_snapshot(path, GUARD_TEXT, why);
     free(path);
     return rc;
 }
@@ -180,4 +188,90 @@ int apache_disable_purge(const char *data_dir, char **why)
     apache_files_free(&snapshots);
     free(folder);
     return rc;
+}
+
+void apache_guard_replace(const char *data_dir, const char *line)
+{
+    char *folder = xasprintf("%s/" VERSION_2, data_dir), *path = xasprintf("%s/" GUARD, folder);
+    char *text = xasprintf("%s" GUARD_TEXT, line);
+    struct apache_files snapshots;
+    apache_files_find(&snapshots, folder, "snapshot.", NULL);
+
+    unlink(path);
+    if (snapshots.n > 0 && write_false_snapshot(path, text, NULL) != 0) unlink(path);
+
+    apache_files_free(&snapshots);
+    free(text);
+    free(path);
+    free(folder);
+}
+
+char *apache_guard_read(const char *data_dir)
+{
+    enum { GUARD_MOST = 4096 };
+    struct bytes b = {0};
+    char *path = xasprintf("%s/" VERSION_2 "/" GUARD, data_dir);
+    int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    char *text = fd >= 0 && file_read_from(&b, fd, GUARD_MOST) == 0 ? xstrdup(bytes_text(&b)) : NULL;
+
+    if (fd >= 0) close(fd);
+    bytes_free(&b);
+    free(path);
+    return text;
+}
+
+/* --- protection from Apache's server --- */
+
+static char *barrier_path(const char *data_dir)
+{
+    return xasprintf("%s/" VERSION_2 "/" APACHE_BARRIER, data_dir);
+}
+
+/* A script that keeps only the newest `snapshot.*` must keep a real snapshot. */
+static void date_before_snapshots(const char *data_dir, const char *path)
+{
+    char *folder = xasprintf("%s/" VERSION_2, data_dir);
+    struct folder_list list = folder_list(folder);
+    int64_t oldest = INT64_MAX;
+    for (size_t i = 0; i < list.n; i++) {
+        if (server_inner_file_kind(list.names[i]) != FILES_SNAPSHOT) continue;
+
+        struct stat st;
+        char *snapshot = xasprintf("%s/%s", folder, list.names[i]);
+        if (stat(snapshot, &st) == 0 && st.st_mtime < oldest) oldest = st.st_mtime;
+        free(snapshot);
+    }
+
+    if (oldest < INT64_MAX) dir_set_time(path, oldest - 1);
+    folder_list_free(&list);
+    free(folder);
+}
+
+int apache_barrier_write(const char *data_dir, char **why)
+{
+    static const char text[] =
+        "This file is no snapshot. It prevents Apache ZooKeeper from serving an empty tree, because this folder\n"
+        "contains data of zkserver. `pseudo-cluster export --apache` converts them.\n";
+    char *path = barrier_path(data_dir);
+    bool is_missing = !apache_snapshot_may_be_whole(path);
+    int rc = is_missing ? write_false_snapshot(path, text, why) : 0;
+    if (is_missing && rc == 0) date_before_snapshots(data_dir, path);
+    free(path);
+    return rc;
+}
+
+int apache_barrier_delete(const char *data_dir, char **why)
+{
+    char *path = barrier_path(data_dir);
+    int rc = access(path, F_OK) == 0 ? dir_remove(path, why) : 0;
+    free(path);
+    return rc;
+}
+
+bool apache_barrier_exists(const char *data_dir)
+{
+    char *path = barrier_path(data_dir);
+    bool exists = access(path, F_OK) == 0;
+    free(path);
+    return exists;
 }

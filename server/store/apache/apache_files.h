@@ -38,5 +38,17 @@ bool store_has_apache(const char *data_dir, const char *log_dir);
  * and renames all but the two newest snapshots of Apache ZooKeeper. Nothing is synced, because each start repeats the
  * call. Returns 0, or -1 with a line in *why. */
 int apache_disable_purge(const char *data_dir, char **why);
+/* Writes that added file, the *guard*, anew with a first line. Without a snapshot of Apache ZooKeeper, the guard would
+ * prevent Apache's start. The function then only deletes it, as it does on failure. */
+void apache_guard_replace(const char *data_dir, const char *line);
+/* Returns the text of the guard, which the caller frees, or NULL. */
+char *apache_guard_read(const char *data_dir);
+
+/* Apache ZooKeeper ignores the files of zkserver, and would serve an empty tree. The *barrier* (APACHE_BARRIER) looks
+ * like its only snapshot and cannot be loaded, so Apache exits instead. The first two functions write the barrier if it
+ * is missing, without a sync, and delete it. They return 0, or -1 with a line in *why. */
+int apache_barrier_write(const char *data_dir, char **why);
+int apache_barrier_delete(const char *data_dir, char **why);
+bool apache_barrier_exists(const char *data_dir);
 
 #endif

@@ -12,6 +12,7 @@
 #include "base/xalloc.h"
 #include "store/apache/apache_dir.h"
 #include "store/apache/apache_files.h"
+#include "store/apache/since_import.h"
 #include "store/dir.h"
 #include "store/image.h"
 #include "store/links.h"
@@ -250,9 +251,13 @@ int store_take_over(struct takeover *t, char **why)
     if (rc == 0 && store_has_own(t->data_dir, t->log_dir)) {
         rc = finish_former(&w);
     } else if (rc == 0) {
+        const uint64_t stamp = import_stamp(w.from_data, w.from_log);
         rc = make_drafts(&w);
         w.log.sound = false; /* it is still open only after a failure */
         log_close(&w.log);
+
+        /* The record comes first, so that the new log never lies beside the record of an earlier import. */
+        if (rc == 0 && !t->apache_data_dir) import_record_write(t->data_dir, stamp, t->zxid, w.state.tree);
         if (rc == 0) rc = place(w.log_drafts, w.log_folder, LOG_FILE, why);
         if (rc == 0) links_close_log(t->log_dir);
         if (rc == 0) rc = place_snapshot(w.data_drafts, w.data_folder, why);

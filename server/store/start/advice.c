@@ -370,3 +370,50 @@ char *restoring_script(const char *data_dir, const char *log_dir, const char *fo
     free(from);
     return script;
 }
+
+/* --- the files of two engines --- */
+
+/* The conditions of find for the files of each engine. */
+#define OWN_FILES "\\( -name '" LOG_FILE "*' -o -name '" LOG_LINK "*' -o -name 'wal.*' -o -name '" SNAPSHOTS "*' \\)"
+#define APACHE_FILES                                                                                                   \
+    "\\( -name 'log.*' -o -name 'snapshot.*' -o -name '*Epoch' \\) ! -name '" LOG_FILE "*' ! -name '*.db*'"
+
+/* Begins a command that moves files to the same places in a new subfolder STEM.XXXXXX of dataDir and of dataLogDir. */
+static struct shell_command begin_move(struct bytes *b, const char *data_dir, const char *log_dir, const char *stem,
+                                       const char *files)
+{
+    struct shell_command c = shell_begin(b, log_dir);
+    const bool are_separate = !dir_same(data_dir, log_dir);
+    if (are_separate) {
+        bytes_printf(b, " && for dir in . ");
+        put_absolute(b, data_dir);
+        bytes_printf(b, "; do cd \"$dir\"");
+    }
+
+    bytes_printf(b,
+                 " && to=$(mktemp -d %s.XXXXXX) && mkdir -p " VERSION_2 " $to/" VERSION_2 " && find . " VERSION_2
+                 "/ -maxdepth 1 %s -exec mv {} $to/{} \\;",
+                 stem, files);
+    if (are_separate) bytes_printf(b, " || exit; done");
+    return c;
+}
+
+void advise_on_moving_own(struct bytes *b, const char *data_dir, const char *log_dir)
+{
+    shell_end(begin_move(b, data_dir, log_dir, "zkserver", OWN_FILES));
+}
+
+void advise_on_newer_apache(struct bytes *b, const char *data_dir, const char *log_dir, const char *import)
+{
+    bytes_printf(b,
+                 "%s/" VERSION_2 " contains data of zkserver, and changes by Apache ZooKeeper that were not imported. "
+                 "To use the data of Apache ZooKeeper, run ",
+                 data_dir);
+    struct shell_command c = begin_move(b, data_dir, log_dir, "zkserver", OWN_FILES);
+    bytes_printf(b, " && %s", import);
+    shell_end(c);
+
+    bytes_printf(b, ". To use the data of zkserver, run ");
+    shell_end(begin_move(b, data_dir, log_dir, "apache", APACHE_FILES));
+    bytes_printf(b, ". Both commands move the other data to a subfolder");
+}

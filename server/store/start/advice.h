@@ -21,6 +21,12 @@ void advise_on_lone_inner_wal(struct bytes *b, const struct folder_survey *s);
 void advise_on_no_database(struct bytes *b, const struct folder_survey *s);
 void advise_on_lone_wal(struct bytes *b, const struct folder_survey *s);
 
+/* Appends the refusal of a folder in which Apache's files are newer than their import, with a command for each choice.
+ * import: the command that imports them. */
+void advise_on_newer_apache(struct bytes *b, const char *data_dir, const char *log_dir, const char *import);
+/* Appends the command that moves the files of zkserver away, and leaves those of Apache ZooKeeper. */
+void advise_on_moving_own(struct bytes *b, const char *data_dir, const char *log_dir);
+
 /* Appends a sentence on how to restore the copy of this log in `folder`, which is a replaced-N. */
 void advise_on_restoring(struct bytes *b, const char *data_dir, const char *log_dir, const char *folder,
                          const struct log_files *log);

@@ -89,7 +89,7 @@ class Habits(Case):
     def test_a_start_disables_the_purge_of_apache(self):
         self.prepare()
         self.check(r"cd data/version-2; for z in 1 2 3; do printf 'snapshot\0\0\0\1/' >snapshot.$z; done; touch snapshot.4 snapshot.old1.1", "ab")
-        names = [name for name in sorted(os.listdir(self.top + "/data/version-2")) if name.startswith("snapshot.")]
+        names = [name for name in sorted(os.listdir(self.top + "/data/version-2")) if name.startswith("snapshot.") and "zkserver" not in name]
         self.assertEqual(names, ["snapshot." + end for end in ("-2", "2", "3", "4", "old1.1", "old2.1")])
 
 

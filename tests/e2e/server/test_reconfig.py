@@ -8,6 +8,7 @@ import json
 import os
 import random
 import re
+import shutil
 import socket
 import threading
 import unittest
@@ -506,6 +507,7 @@ class Files(ReconfigCase):
         self.change(ens[1], line(m))
         for engine in ("apache", "ours"):
             m.stop()
+            shutil.rmtree(os.path.join(m.folder, "version-2"))  # an engine does not start on the data of the other one
             m.engine = engine
             m.start().wait_serving()
             for role in ("observer", "participant"):  # its files must follow each change

@@ -28,7 +28,7 @@ from transcript_player import TOP
 PROGRAMS = (".py", ".sh", ".java", ".js", ".go", ".c")
 # The slow pages run `explore` or many commands.
 SLOW_PAGES = ("docs/tools/drill", "docs/tools/explore", "docs/tools/torture", "docs/testing-your-service", "docs/guide", "docs/reference/recipes")
-APACHE_PAGES = ("docs/everyday",)
+APACHE_PAGES = ("docs/everyday", "docs/moving-to-apache")
 HOME = "/home/me"  # the path that the pages show for the folder
 TIME = r"\b\d+(?:\.\d+)? (?:us|ms|s|min|h)\b"
 RENEW = os.environ.get("UPDATE") == "times"

@@ -259,13 +259,48 @@ bool plan_check_moved(const struct member *m, const struct disk *d, struct failu
     return check_moved(m, "dataLogDir", m->log_dir, d->log.moved_to, f);
 }
 
+/* Continues a refusal with the way to convert the data of zkserver. */
+static bool advise_export(const struct disk *d, struct failure *f)
+{
+    const char *command = d->export_command;
+    char *cause = failure_take_message(f);
+    failure_set(f, EXIT_FAILED,
+                "%s. To keep the data of zkserver, convert them for each server with `export --apache` "
+                "(docs/moving-to-apache.md)%s%s",
+                cause, command ? ": " : "", command ? command : "");
+    free(cause);
+    return false;
+}
+
+/* After an import, each engine changes only its own files. */
+static bool check_newer_data(const struct member *m, const struct disk *d, struct failure *f)
+{
+    if (d->newer_data == PRESENCE_NO) return true;
+
+    /* Apache's files are often deleted in part after an import, and zkserver then logs a warning. */
+    if (m->engine != ENGINE_APACHE)
+        return d->newer_data == PRESENCE_UNKNOWN || failure_set(f, EXIT_FAILED, "%s", d->newer_advice);
+
+    const char *finding =
+        d->newer_data == PRESENCE_YES ? "have changed since the import" : "cannot be compared with the import";
+    failure_set(f, EXIT_FAILED,
+                "%s contains data of both engines. The data of zkserver %s, so zoo%d %s serve older znodes with "
+                "Apache ZooKeeper; use --engine zkserver. To continue without the data of zkserver, move them to a "
+                "subfolder with %s",
+                m->data_dir, finding, m->id, d->newer_data == PRESENCE_YES ? "would" : "could", d->newer_advice);
+    return advise_export(d, f);
+}
+
 bool plan_check_disk(const struct member *m, const struct disk *d, struct failure *f)
 {
-    if (m->engine == ENGINE_APACHE && d->has_own && !d->has_apache)
-        return failure_set(f, EXIT_FAILED,
-                           "%s/log.db was written by zkserver, but zoo%d runs Apache ZooKeeper, which cannot read this "
-                           "format; use --engine zkserver or another dataDir, or move the data away",
-                           m->log_dir, m->id);
+    if (m->engine == ENGINE_APACHE && d->has_own && !d->has_apache) {
+        failure_set(f, EXIT_FAILED,
+                    "%s/log.db was written by zkserver, but zoo%d runs Apache ZooKeeper, which cannot read this "
+                    "format; use --engine zkserver or another dataDir",
+                    m->log_dir, m->id);
+        return advise_export(d, f);
+    }
+    if (!check_newer_data(m, d, f)) return false;
     if (m->engine != ENGINE_APACHE && d->has_apache && !d->has_own)
         return failure_set(f, EXIT_FAILED,
                            "%s/version-2 was written by Apache ZooKeeper, but zoo%d runs zkserver, which cannot read "

@@ -66,6 +66,11 @@ struct disk {
     char *intended_dir;   /* the dataDir without its remark, if only that folder has a myid; else NULL */
     char *myid_error;     /* for MYID_UNREADABLE */
     char *import_command; /* converts Apache's data in place; NULL without such data */
+    char *export_command; /* converts zkserver's data for a member with Apache; NULL if dataLogDir is separate */
+
+    /* Only survey_compare_engines() sets these two, if the folders have the data of both engines. */
+    enum presence newer_data; /* the files of the other engine have changes that those of the member's engine lack */
+    char *newer_advice;       /* advise_on_newer_apache() for zkserver, and advise_on_moving_own() for Apache */
 
     /* Only survey_read_histories() sets these three. */
     struct history_end end;
@@ -133,6 +138,8 @@ struct survey {
 
 /* These fill the parts of a zero-initialised survey. leaving: a member without `cfg` if there is none. */
 void survey_read(struct survey *s, const struct cluster *c, const struct member *leaving);
+/* Can load a tree for each member that has the data of both engines. */
+void survey_compare_engines(struct survey *s, const struct cluster *c);
 void survey_read_previous(struct survey *s, const struct cluster *c);
 /* Reads Apache's data completely, unless the cluster needs no conversion. */
 void survey_read_imports(struct survey *s, const struct cluster *c, const struct site *site);

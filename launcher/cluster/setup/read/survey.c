@@ -18,7 +18,9 @@
 #include "os/files/real_path.h"
 #include "os/files/text.h"
 #include "store/apache/apache_files.h"
+#include "store/dir.h"
 #include "store/server_files.h"
+#include "store/start/advice.h"
 #include "tree/tree.h"
 
 /* --- folders --- */
@@ -223,6 +225,39 @@ static char *import_command(const struct member *m)
     return bytes_text(&b);
 }
 
+/* Returns disk.export_command. A dataDir does not lead `export` to a separate log. */
+static char *export_command(const char *data_dir, const char *log_dir)
+{
+    char *folder = dir_same(data_dir, log_dir) ? path_real(data_dir) : NULL;
+    if (!folder) return NULL;
+
+    struct bytes b = {0};
+    char *program = program_call("pseudo-cluster");
+    advice_put(&b, advice_new(program, "export --apache %s.apache --server %s", folder, folder));
+    free(program);
+    free(folder);
+    return bytes_text(&b);
+}
+
+/* Sets `newer_data` and `newer_advice`. */
+static void find_newer_data(struct disk *d, const struct member *m)
+{
+    if (!d->has_own || !d->has_apache) return;
+
+    char *data = member_path(m, m->data_dir), *log = member_path(m, m->log_dir);
+    const bool runs_apache = m->engine == ENGINE_APACHE;
+    d->newer_data = disk_find_newer((struct disk_place){data, log, runs_apache ? DISK_SQLITE : DISK_APACHE});
+
+    struct bytes b = {0};
+    if (runs_apache)
+        advise_on_moving_own(&b, data, log);
+    else
+        advise_on_newer_apache(&b, data, log, d->import_command);
+    d->newer_advice = bytes_text(&b);
+    free(data);
+    free(log);
+}
+
 struct disk disk_locate(const struct member *m)
 {
     return (struct disk){.data = locate(m, m->data_dir), .log = locate(m, m->log_dir)};
@@ -237,6 +272,7 @@ struct disk disk_read(const struct member *m)
     d.has_own = disk_has_data(&d) && store_has_own(data, log);
     d.has_apache = store_has_apache(data, log);
     if (d.has_apache) d.import_command = import_command(m);
+    if (d.has_own && m->engine == ENGINE_APACHE) d.export_command = export_command(data, log);
     read_myid(&d, data, m->id);
     if (d.myid == MYID_MISSING && !disk_has_data(&d)) d.intended_dir = find_intended_dir(m);
 
@@ -254,6 +290,8 @@ void disk_free(struct disk *d)
     free(d->intended_dir);
     free(d->myid_error);
     free(d->import_command);
+    free(d->export_command);
+    free(d->newer_advice);
     free(d->problem);
 }
 
@@ -388,6 +426,11 @@ static void shorten_imported(char **folder, const struct member *m)
         *folder = xstrdup(relative);
     }
     free(relative);
+}
+
+void survey_compare_engines(struct survey *s, const struct cluster *c)
+{
+    for (size_t i = 0; i < c->n; i++) find_newer_data(&s->members[i].disk, &c->members[i]);
 }
 
 void survey_read_previous(struct survey *s, const struct cluster *c)

@@ -18,6 +18,7 @@
 #include "launcher/system/text.h"
 #include "os/files/folder.h"
 #include "os/files/lock.h"
+#include "store/apache/apache_files.h"
 #include "store/dir.h"
 #include "store/layout.h"
 #include "store/links.h"
@@ -232,6 +233,10 @@ bool write_folders(const struct member *m, struct failure *f)
 {
     if (!make_folders(m, f)) return false;
     made_expect(".", m->log);
+
+    /* The barrier remains if the user has deleted only the data of zkserver. */
+    bool is_for_apache = m->engine == ENGINE_APACHE && !store_has_own(m->data_dir, m->log_dir);
+    if (is_for_apache && apache_barrier_delete(m->data_dir, &f->text) != 0) return false;
 
     char *myid = xasprintf("%s/myid", m->data_dir);
     bool ok = access(myid, F_OK) == 0 || write_myid(m, myid, f);

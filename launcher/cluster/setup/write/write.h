@@ -43,7 +43,8 @@ bool data_folders_empty(const char *data_dir, const char *log_dir, struct failur
 /* Moves the files of a member to DIR.previous, where they replace those of an earlier move. Call plan_check_aside()
  * first. */
 bool member_move_data_aside(const struct member *m, struct failure *f);
-/* Creates the member's folders and its myid, if they are missing. */
+/* Creates the member's folders and its myid, if they are missing. For Apache ZooKeeper, it deletes the barrier
+ * (store/apache/apache_files.h) from folders without data of zkserver. */
 bool write_folders(const struct member *m, struct failure *f);
 
 /* Does what the start of each previous voter would do with its folders. Fails if that start would fail, because a log
