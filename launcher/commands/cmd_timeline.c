@@ -15,6 +15,7 @@
 #include "launcher/history/incidents/incident_znodes.h"
 #include "launcher/history/losses/loss_text.h"
 #include "launcher/history/sessions/session_fields.h"
+#include "launcher/page/lessons.h"
 #include "launcher/page/report.h"
 #include "launcher/protocol/fields.h"
 #include "launcher/system/output_file.h"
@@ -172,9 +173,11 @@ static int show(const struct wish *w, const struct globals *g, const struct even
     choose(w, in, &first, &end);
     if (w->html) {
         const char *slash = strrchr(cluster->name, '/');
+        /* A command from the file of a lesson would address the user's cluster. */
+        const char *call = lessons_are_for(cluster->dir) ? NULL : "pseudo-cluster";
         json_t *all = json_array();
         for (size_t i = first; i < end; i++) {
-            json_t *one = incident_json(&in->all[i], log, "pseudo-cluster");
+            json_t *one = incident_json(&in->all[i], log, call);
             add_clients(one, &in->all[i], log);
             json_array_append_new(all, one);
         }

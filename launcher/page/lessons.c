@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 #include "base/xalloc.h"
@@ -38,4 +39,15 @@ bool lessons_are_for(const char *dir)
     bool marked = access(path, F_OK) == 0;
     free(path);
     return marked;
+}
+
+int lessons_lock(const char *dir)
+{
+    char *path = mark_of(dir);
+    int fd = open(path, O_WRONLY | O_CLOEXEC);
+    free(path);
+
+    /* A file system without locks still runs the lesson. */
+    if (fd >= 0) flock(fd, LOCK_EX);
+    return fd;
 }

@@ -13,4 +13,8 @@ json_t *lessons(void);
 bool lessons_mark(const char *dir);
 bool lessons_are_for(const char *dir);
 
+/* Waits until no other lesson runs commands on this cluster. Returns a descriptor that keeps other lessons waiting
+ * until the caller closes it, or -1 if the cluster is not marked for lessons. */
+int lessons_lock(const char *dir);
+
 #endif

@@ -259,6 +259,13 @@ static void put_client_times(struct bytes *s, const struct incident *i, const st
     bytes_printf(s, " between them");
 }
 
+static void put_why_advice(struct bytes *s, const char *call)
+{
+    if (!call) return;
+    bytes_printf(s, "; find out why: ");
+    advice_put(s, advice_new(call, "why"));
+}
+
 /* Appends the length of the outage, according to the events of the servers. */
 static void put_outage(struct bytes *s, const struct incident *i, const char *call)
 {
@@ -271,8 +278,8 @@ static void put_outage(struct bytes *s, const struct incident *i, const char *ca
     } else if (outage < 0 && i->run->ended_us) {
         bytes_printf(s, "writes were still unavailable when the cluster was stopped");
     } else if (outage < 0) {
-        bytes_printf(s, "no write has been acknowledged since then; find out why: ");
-        advice_put(s, advice_new(call, "why"));
+        bytes_printf(s, "no write has been acknowledged since then");
+        put_why_advice(s, call);
     } else {
         put_unavailable_for(s, outage);
     }
@@ -291,8 +298,8 @@ static void put_asked(struct bytes *s, const struct incident *i, const char *cal
     } else if (!i->over && i->run->ended_us) {
         bytes_printf(s, "the servers still reported no leader when the monitoring ended");
     } else if (!i->over) {
-        bytes_printf(s, "no server has reported a leader since then; find out why: ");
-        advice_put(s, advice_new(call, "why"));
+        bytes_printf(s, "no server has reported a leader since then");
+        put_why_advice(s, call);
     } else {
         bytes_printf(s, i->leaderless_us > 0 ? "there was no leader for "
                                              : "the leader changed between two polls of the servers");

@@ -17,7 +17,8 @@ void incidents_table(struct bytes *b, const struct incident *all, size_t n, size
 void incident_text(struct bytes *b, const struct incident *i, const struct events_log *log, const char *call,
                    size_t width);
 
-/* Returns an incident with its events; a new reference. docs/reference/json.md documents the fields. */
+/* Returns an incident with its events; a new reference. docs/reference/json.md documents the fields. If `call`
+ * is NULL, its sentences suggest no command. */
 json_t *incident_json(const struct incident *i, const struct events_log *log, const char *call);
 
 /* Append a local time, "16:38:14.431144"; put_date() adds the date before it. */

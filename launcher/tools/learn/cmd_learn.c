@@ -59,13 +59,13 @@ static void put_output_line(struct bytes *b, const char *line)
     put_wrapped(b, line, 0, hang);
 }
 
-/* Prints a command and its output. */
+/* Prints a step and its output. It has no program name, because a pasted command would address the user's cluster. */
 static void print_step(void *pager, const char *command, const char *output, int exit)
 {
     (void)exit;
     struct bytes b = {0};
     bool of_client = strncmp(command, "client ", 7) == 0;
-    bytes_printf(&b, of_client ? "\n%s: " : "\n$ pseudo-cluster %s\n", command);
+    bytes_printf(&b, of_client ? "\n%s: " : "\nstep: %s\n", command);
     while (*output) {
         size_t len = strcspn(output, "\n");
         char *line = xasprintf("%.*s", (int)len, output);
@@ -289,10 +289,12 @@ static int run_part(const struct globals *g, long number, const char *part)
     struct cluster_handle ensemble;
     int exit = cluster_handle_locate(&ensemble, g);
     if (exit) return exit;
-    bool allowed = lessons_are_for(ensemble.cluster.dir);
+
+    /* A part continues when its page is reloaded, and the new page then requests the next one. */
+    int lock = lessons_lock(ensemble.cluster.dir);
     setenv("PSEUDO_CLUSTER_DIR", ensemble.cluster.dir, 1);
     cluster_handle_close(&ensemble);
-    if (!allowed)
+    if (lock < 0)
         return talk_fail(EXIT_REFUSED,
                          xstrdup("cannot run a lesson on this cluster, because the lesson would replace the cluster's "
                                  "data. Run `pseudo-cluster learn` without --part to use a temporary cluster"));
@@ -301,6 +303,7 @@ static int run_part(const struct globals *g, long number, const char *part)
     json_t *result = strcmp(part, "act") == 0
                          ? lesson_act(lesson, true, keep_step, steps)
                          : OBJECT(lesson_result, (as_described, lesson_prepare(lesson, keep_step, steps)));
+    close(lock);
     FIELD_SET(result, lesson_result, steps, steps);
     talk_json(result);
     json_decref(result);
@@ -334,7 +337,7 @@ static int run_learn(const struct command *self, struct globals *g, int argc, ch
     exit = cluster_handle_start(&ensemble, g, &options);
     if (exit) return exit;
     access_variables(&(struct access){ensemble.cluster.dir, ensemble.connect}, set_variable, NULL);
-    setenv(CALL_VARIABLE, "pseudo-cluster", 1); /* for the suggestions in the output of the commands */
+    setenv(CALL_VARIABLE, ensemble.cluster.call, 1); /* for the suggestions in the output of the commands */
     if (given.page)
         exit = lessons_mark(ensemble.cluster.dir) ? stay_with_page(g, &ensemble) : EXIT_FAILED;
     else

@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "base/text/typed.h"
 #include "base/xalloc.h"
+#include "launcher/cluster/cluster.h"
 #include "launcher/cluster/cluster_status.h"
 #include "launcher/protocol/fields.h"
 #include "launcher/system/exits.h"
@@ -128,12 +129,30 @@ static char *error_name(const json_t *answer)
 
 /* --- steps --- */
 
+/* Reports a command of the launcher. If it has succeeded, the lines that suggest another command are omitted, because
+ * the lesson decides what happens next. */
+static void report_step(struct lesson_run *r, const char *command, const char *output, int exit)
+{
+    const char *call = getenv(CALL_VARIABLE);
+    struct bytes kept = {0};
+    while (*output) {
+        size_t len = strcspn(output, "\n");
+        len += output[len] == '\n';
+        const char *suggested = call ? strstr(output, call) : NULL;
+        bool is_advice = exit == EXIT_DONE && suggested && suggested < output + len;
+        if (!is_advice) bytes_put(&kept, output, len);
+        output += len;
+    }
+    r->heard(r->arg, command, bytes_text(&kept), exit);
+    bytes_free(&kept);
+}
+
 static void end_beside(struct lesson_run *r)
 {
     if (!r->beside.pid) return;
     struct bytes said;
     int exit = end_line(&r->beside, &said);
-    r->heard(r->arg, r->beside_line, (const char *)said.data, exit);
+    report_step(r, r->beside_line, (const char *)said.data, exit);
     bytes_free(&said);
 }
 
@@ -196,7 +215,7 @@ static bool step(struct lesson_run *r, const char *line)
     }
     struct bytes said;
     int exit = run_line(line, &said);
-    r->heard(r->arg, line, (const char *)said.data, exit);
+    report_step(r, line, (const char *)said.data, exit);
     bytes_free(&said);
     return exit == EXIT_DONE;
 }

@@ -46,6 +46,7 @@ class Learn(launcher_case.Case):
         self.assertEqual([(lesson["lesson"], lesson["as_described"]) for lesson in told], [(n, True) for n in range(1, 8)], told)
         for lesson in told:
             self.assertTrue(lesson["steps"])
+            self.assertNotRegex(json.dumps(lesson["steps"]), "pseudo-cluster|to fix")
         self.assertEqual([lesson["table"].get("decides") for lesson in told], [None, 2, 1, None, None, 1, None])
         self.assertEqual([row[1:] for lesson in told[:6] for row in lesson["table"]["rows"] if "decides" not in lesson["table"]],
                          [["success", "stored"], ["ConnectionLoss", "not there"], ["ConnectionLoss", "not there"], ["ConnectionLoss", "stored"]])
@@ -90,8 +91,11 @@ class Learn(launcher_case.Case):
         self.assertIn(b"twice", b"".join(pages))  # the end of the explanation
         self.assertNotRegex(b"".join(pages), rb"\n +[a-z]+\r\n +[a-z]+ [a-z]")  # a single word in the middle of a sentence
 
-    def test_the_lines_fit_80_columns(self):
-        self.assertEqual([line for line in self.ok(None, "learn").splitlines() if len(line) > 80], [])
+    def test_the_lines_fit_80_columns_and_have_no_command_to_paste(self):
+        lines = self.ok(None, "learn").splitlines()
+        self.assertEqual([line for line in lines if len(line) > 80], [])
+        self.assertIn("step: stop zoo1", lines)
+        self.assertEqual([line for line in lines if "pseudo-cluster" in line or "to fix" in line], [])
 
     def test_the_number_of_a_lesson(self):
         only = json.loads(self.ok(None, "--json", "learn", "2"))
