@@ -5,6 +5,7 @@ import { beginCommandBar, withCommands } from "./command_bar.js";
 import { hasElection, hasSteps, showSteps } from "./election.js";
 import { episodesOf } from "./episodes.js";
 import { followTogether } from "./events.js";
+import { keepFocus } from "./focus.js";
 import { beginFollow } from "./follow.js";
 import { beginFrames, requestFrame } from "./frames.js";
 import { beginHeal, isHealthy } from "./heal.js";
@@ -500,6 +501,7 @@ async function updateSessions() {
   if (await nameSessions(model)) redraw();
 }
 
+keepFocus();
 beginStrip(select);
 beginCommandBar(call, (words) => (/^follow\b/.test(words) ? follower.runLine(words) : panel.run(newAction("Run", words))));
 beginHeal(model, () => (stage.stop(), follower.replay.close()));
@@ -510,5 +512,5 @@ setInterval(() => (showMoment(), present.cluster && panel.show(), requestFrame()
 setInterval(watchPlaces, 100);
 setInterval(() => document.hidden || !connected || logs.look(), 200);
 setInterval(() => document.hidden || !connected || (updateSessions(), tree.look(), panel.readOutput()), 1000);
-setInterval(() => document.hidden || !connected || at("causes").matches(":hover, :focus-within") || showWhy(), 10000); // it contains durations
+setInterval(() => document.hidden || !connected || at("causes").matches(":hover") || showWhy(), 10000); // it contains durations
 beginFrames(frame);

@@ -140,7 +140,7 @@ export class Panel {
   /** Disables the button of an action that cannot work, and states the reason. */
   showObstacle(button) {
     const reason = obstacleOf(button.dataset.words, this.model) ?? "";
-    if (button.title !== reason) Object.assign(button, { disabled: reason !== "", title: reason });
+    if (button.title !== reason) Object.assign(button, { ariaDisabled: reason ? "true" : null, title: reason });
   }
 
   showButtons(what, force) {
@@ -149,7 +149,7 @@ export class Panel {
     if (!force && key === this.drawn) return;
     this.drawn = key;
     const hint = watched ? "This ensemble is attached read-only." : "Click a server, a link or a client in the diagram for more faults.";
-    const focused = at("chosen").contains(document.activeElement) ? document.activeElement : null;
+    const isSearching = document.activeElement === this.search;
     const close = this.chosen ? html("button", { type: "button", class: "close", "aria-label": "Close", onclick: () => this.choose(null) }, "✕") : null;
     this.showGroups(what);
     at("chosen").replaceChildren(
@@ -161,8 +161,7 @@ export class Panel {
       watched || !this.chosen ? html("p", { class: "hint" }, hint) : "",
     );
     this.showStory();
-    if (focused === this.search) focused.focus();
-    else if (focused?.dataset.words) at("chosen").querySelector(`[data-words="${CSS.escape(focused.dataset.words)}"]`)?.focus();
+    if (isSearching) this.search.focus();
   }
 
   /** Shows the other actions by group, or those that match the search. */
@@ -192,6 +191,7 @@ export class Panel {
 
   /** Runs an action, unless the click was not meant for it. */
   click(event, action) {
+    if (event.currentTarget.ariaDisabled) return;
     const refusal = refuseClick(event, action);
     if (refusal === null) this.run(action);
     else if (refusal) showOutcome(refusal);

@@ -47,11 +47,10 @@ export function showStrip(episodes, shown) {
   const items = episodes.map((episode) => drawEpisode(episode, episode.key === shown?.key));
   if (items.length === list.children.length && items.every((item, i) => item.isEqualNode(list.children[i]))) return;
 
-  const hadFocus = list.contains(document.activeElement);
+  const hasKeyboardFocus = list.matches(":has(:focus-visible)"); // its entry must stay in view
   list.replaceChildren(...items);
   const current = /** @type {?HTMLElement} */ (list.querySelector('[aria-current="true"]'));
-  if (hadFocus) current?.focus({ preventScroll: true });
-  if (current) list.scrollLeft = current.offsetLeft + (current.offsetWidth - list.clientWidth) / 2;
+  if (current && !hasKeyboardFocus) list.scrollLeft = current.offsetLeft + (current.offsetWidth - list.clientWidth) / 2;
 }
 
 /** Connects the strip.

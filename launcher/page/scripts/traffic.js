@@ -45,6 +45,7 @@ export function takeTraffic(line) {
 export const markIncidents = (incidents) => addIncidents(series, incidents.filter((incident) => Date.now() - Date.parse(incident.at) < RECENT_MS));
 
 async function startOrStop() {
+  if (asked) return;
   asked = { runs: !run(), at: performance.now() };
   const [what, began] = [asked.runs ? "traffic started" : "traffic stopped", new Date()];
   showOutcome("");
@@ -70,7 +71,7 @@ function showButton() {
     showOutcome(asked.runs ? "No client has sent a report. logs/traffic.log in the cluster's folder contains the reason." : "The clients are still running.", "bad");
     asked = null;
   }
-  at("traffic-switch").disabled = Boolean(asked);
+  at("traffic-switch").ariaDisabled = asked ? "true" : null;
   setText(at("traffic-switch"), run() ? "Stop traffic" : "Start traffic");
 }
 

@@ -111,7 +111,8 @@ export class Tree {
 
   /** Reads the znodes of an attached ensemble. */
   async readOnce() {
-    at("read-once").disabled = true;
+    if (at("read-once").ariaDisabled) return;
+    at("read-once").ariaDisabled = "true";
     try {
       this.kept = { told: await read("tree", {}, { most: KEPT + 1 }), time: timeOfDay(new Date()) };
       this.draw(this.kept.told);
@@ -119,7 +120,7 @@ export class Tree {
     } catch (error) {
       at("znodes").replaceChildren(html("p", {}, error.message));
     }
-    at("read-once").disabled = false;
+    at("read-once").ariaDisabled = null;
   }
 
   async look() {

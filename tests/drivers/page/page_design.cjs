@@ -87,7 +87,7 @@ module.exports = {
     await page.locator(".server.leader").click();
     const buttons = page.locator("#chosen [data-words]");
     const seen = { first: await visibleTexts(buttons), all: await buttons.evaluateAll((all) => all.map((button) => button.dataset.words)), copies: await visibleTexts(page.getByText("Copy")) };
-    seen.colours = await buttons.evaluateAll((all) => [...new Set([document.body, ...all.filter((button) => !button.disabled)].map((node) => getComputedStyle(node).color))]);
+    seen.colours = await buttons.evaluateAll((all) => [...new Set([document.body, ...all.filter((button) => !button.ariaDisabled)].map((node) => getComputedStyle(node).color))]);
     await buttonOf(page, "Pause").focus();
     seen.focused = await page.locator("#command").inputValue();
     await page.getByRole("searchbox", { name: "Search more actions" }).fill(text);

@@ -78,7 +78,7 @@ module.exports = {
 
     await page.locator('[data-server="1"]').press("Enter");
     await page.getByRole("searchbox", { name: "Search more actions" }).fill("damage");
-    const obstacle = await page.locator('[data-words="damage 1 snapshot"]:disabled').getAttribute("title");
+    const obstacle = await page.locator('[data-words="damage 1 snapshot"][aria-disabled]').getAttribute("title");
     if (folder) await page.screenshot({ path: `${folder}/disabled.png` });
     await press("Damage log");
     await press("Damage log", "#question");
