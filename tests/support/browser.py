@@ -8,7 +8,7 @@ import tempfile
 import unittest
 
 import ui_case
-from ensemble import DEADLINE, with_parent
+from ensemble import DEADLINE, program, with_parent
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 
@@ -46,6 +46,13 @@ class Browser(ui_case.Case):
         cls.complaints.close()
         cls.home.cleanup()
         super().tearDownClass()
+
+    def open_lessons(self) -> None:
+        """Starts `learn --page`, whose page the next scenes use."""
+        learn = subprocess.Popen([program("pseudo-cluster"), "--json", "learn", "--page"], stdout=subprocess.PIPE, text=True, env=self.env)
+        self.addCleanup(learn.communicate)
+        self.addCleanup(learn.terminate)
+        self.address = json.loads(learn.stdout.readline())["address"]
 
     def check_recorded(self, name, lines):
         """Compares sentences of the page with tests/transcripts/page/NAME.txt, which UPDATE=1 rewrites. Durations are masked."""

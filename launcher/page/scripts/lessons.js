@@ -24,9 +24,28 @@ async function open(button) {
 let lessons = [];
 let call = ""; // the command line prefix for this ensemble
 let shown = 0;
-const results = []; // for each finished lesson: "right" or "wrong", as its prediction was
+let results = []; // for each finished lesson: "right" or "wrong", as its prediction was
 
 let replays = null; // { incident(incident), way }: the function that replays an incident, and the WayReplay
+
+const PLACE_KEY = `lessons ${location.pathname}`; // another ensemble can get the same port
+
+/** Stores the place of this tab for a reload. view: "menu", "question" or "result". outcome: the argument of drawResult(). */
+function keepPlace(view, outcome) {
+  document.body.classList.toggle("asking", view === "question");
+  try {
+    sessionStorage.setItem(PLACE_KEY, JSON.stringify({ view, shown, results, outcome }));
+  } catch {} // the user has blocked the storage, so a reload shows the menu
+}
+
+/** Returns the place that keepPlace() has stored, or null. */
+function readPlace() {
+  try {
+    return JSON.parse(sessionStorage.getItem(PLACE_KEY));
+  } catch {
+    return null;
+  }
+}
 
 const progress = () =>
   html("ol", { class: "progress", "aria-hidden": "true" }, ...lessons.map((_, i) => html("li", { class: results[i] ?? (i === shown ? "current" : "") })));
@@ -35,6 +54,7 @@ const button = (label, onclick, kind) => html("button", { type: "button", class:
 
 function drawMenu() {
   endReplays();
+  keepPlace("menu");
   const items = lessons.map(({ title }, i) => html("li", {}, button(title, () => begin(i), results[i])));
   at("lesson").replaceChildren(html("h2", { tabindex: "-1" }, "Choose a lesson"), html("p", { class: "hint" }, "Predict what three real servers do, then watch them."), html("ol", { class: "menu" }, ...items));
   at("lesson").querySelector("h2").focus();
@@ -52,12 +72,23 @@ function endReplays() {
   replays.way.stage.stop();
 }
 
-/** Returns the function that replays a result: the way of its write, or else the first outage that had not ended with the incident
- * `before`. */
-async function replayOf({ way }, before) {
+/** Returns the incidents with the numbers from `first` to `last` as one incident that begins with their first outage; undefined without an
+ * outage. A repair can be an incident of its own, and the result of a lesson depends on it. */
+function joinIncidents(newestFirst, [first, last]) {
+  const own = newestFirst.filter(({ incident }) => first <= incident && incident <= last).toReversed();
+  const outage = own.find((one) => one.writes_stopped);
+  if (!outage) return undefined;
+
+  // A replay ends with the first sentence, which is the fate of a write if the repair has decided it.
+  const repairs = own.slice(own.indexOf(outage) + 1);
+  const fates = repairs.flatMap(({ writes }) => writes.map(({ says }) => says));
+  return { ...outage, facts: [outage, ...repairs].flatMap(({ facts }) => facts), says: [...fates, ...outage.says] };
+}
+
+/** Returns the function that replays a result: the way of its write, or else its incidents. */
+function replayOf({ told: { way }, numbers }, incidents) {
   if (way) return () => replays.way.open(way, { plays: true });
-  const first = before.over ? before.incident + 1 : before.incident;
-  const incident = (await readIncidents().catch(() => [])).findLast((one) => one.incident >= first && one.writes_stopped);
+  const incident = joinIncidents(incidents, numbers);
   return incident && (() => replays.incident(incident));
 }
 
@@ -66,6 +97,7 @@ async function begin(number) {
   endReplays();
   shown = number;
   delete results[shown];
+  keepPlace("question");
   const lesson = lessons[shown];
   draw(lesson.title, html("p", { role: "status" }, "The servers are being prepared …"));
   try {
@@ -83,15 +115,27 @@ async function begin(number) {
 async function act(predicted) {
   const lesson = lessons[shown];
   draw(lesson.title, html("p", {}, `Your prediction: ${lesson.answers[predicted - 1]}`), html("p", { role: "status" }, "Watch the servers …"));
-  let told, replay;
+  let before, told;
   try {
-    const [last] = await readIncidents();
+    [before] = await readIncidents();
     told = await request({ lesson: shown + 1, part: "act" });
-    replay = await replayOf(told, last);
   } catch (error) {
     return draw(lesson.title, html("p", { role: "alert" }, error.message), button("Try again", () => begin(shown)));
   }
+
+  const incidents = await readIncidents().catch(() => []);
+  const outcome = { predicted, told, numbers: [before.over ? before.incident + 1 : before.incident, incidents[0]?.incident] };
   results[shown] = predicted === lesson.right ? "right" : "wrong";
+  keepPlace("result", outcome);
+  drawResult(outcome, incidents);
+  replayOf(outcome, incidents)?.();
+}
+
+/** Draws a result. told: the output of the lesson's commands. numbers: those of its first and its last incident. */
+function drawResult(outcome, incidents) {
+  const { predicted, told } = outcome;
+  const lesson = lessons[shown];
+  const replay = replayOf(outcome, incidents);
   const mistake = results[shown] === "right" ? [] : [html("p", { class: "warn" }, `Your prediction was wrong: ${lesson.answers[predicted - 1]}`)];
   const unexpected = told.as_described ? [] : [html("p", { role: "alert" }, "The result of this run differs from the description. The machine may be busy: try the lesson again.")];
   draw(`${results[shown] === "right" ? "You were right" : "Result"}: ${lesson.answers[lesson.right - 1]}`, ...mistake, ...unexpected,
@@ -99,7 +143,6 @@ async function act(predicted) {
     shown + 1 < lessons.length ? button(`Next: ${lessons[shown + 1].title}`, () => begin(shown + 1), "next primary") : html("p", {}, "That was the last lesson. The ensemble is deleted when you close this tab."),
     button("Try this lesson again", () => begin(shown)));
   at("lesson").querySelector("h2").focus({ preventScroll: true });
-  replay?.();
 }
 
 /** The row that decided an election is marked. */
@@ -111,7 +154,17 @@ const drawSteps = (steps) =>
   html("details", {}, html("summary", {}, "Commands and their output"),
     html("pre", { class: "quoted" }, steps.map(({ command, output }) => `${command.startsWith("client ") ? "" : `$ ${call} `}${command}\n${output.trimEnd()}\n`).join("\n")));
 
-/** Shows the menu of the lessons, or on other pages the button that opens them. play(incident) replays an incident. way: the WayReplay.
+/** Shows the place of this tab before a reload, or else the menu. A lesson without a result begins again, because its commands may have
+ * changed the ensemble. */
+async function returnToPlace() {
+  const place = readPlace();
+  if (place) ({ shown, results } = place);
+  if (place?.view === "question") begin(shown);
+  else if (place?.view === "result") drawResult(place.outcome, await readIncidents().catch(() => []));
+  else drawMenu();
+}
+
+/** Shows the lessons, or on other pages the button that opens them. play(incident) replays an incident. way: the WayReplay.
  * prefix: the command line prefix. */
 export async function beginLessons(play, way, prefix) {
   call = prefix;
@@ -124,5 +177,5 @@ export async function beginLessons(play, way, prefix) {
   document.body.classList.toggle("lessons", answer.here);
   if (!answer.here) return;
   at("line").querySelector("label").append(" -C …"); // the button "Copy" adds the folder
-  drawMenu();
+  await returnToPlace();
 }

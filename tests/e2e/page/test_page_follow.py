@@ -1,6 +1,4 @@
 """Tests the way of a write and the menu of lessons in a browser. The scenes are in page_follow.cjs."""
-import json
-import subprocess
 
 import harness
 import browser
@@ -54,12 +52,6 @@ class Following(browser.Browser):
         self.assertIn(path, seen["title"])
         self.assertEqual((seen["lanes"], seen["overflow"]), (13, 0))
         self.assertLess(seen["rows"], 8)
-
-    def open_lessons(self) -> None:
-        learn = subprocess.Popen([program("pseudo-cluster"), "--json", "learn", "--page"], stdout=subprocess.PIPE, text=True, env=self.env)
-        self.addCleanup(learn.communicate)
-        self.addCleanup(learn.terminate)
-        self.address = json.loads(learn.stdout.readline())["address"]
 
     @harness.nightly
     def test_the_lessons_outlast_a_slow_reload_and_explain_their_recoveries(self) -> None:
