@@ -95,8 +95,10 @@ static int command_run(struct shell *sh, char *const *words)
 int shell_run(struct shell *sh, char *const *words)
 {
     json_t *outer = result_begin(sh, slice_str(words[0]));
+    int previous = sh->status;
     sh->status = command_run(sh, words);
     result_end(sh, outer);
+    if (sh->quit) sh->status = previous; /* as in Apache's shell, `quit` keeps the exit code */
     return sh->status;
 }
 

@@ -456,7 +456,8 @@ class Scripts(harness.Case):
         self.assertEqual(err, "Created /x\nNode does not exist: /nope\n")
         self.assertEqual(self.cli(stdin="ls /\nget /nope\n")[0], 1)
         for leave in "quit", "exit":
-            self.assertEqual(self.cli(stdin="get /nope\n%s\nls /\n" % leave)[:2], (0, ""))
+            self.assertEqual(self.cli(stdin="get /nope\n%s\nls /\n" % leave)[:2], (1, ""))
+            self.assertEqual(self.cli(stdin="get /nope\nsync /\n%s\nget /nope\n" % leave)[0], 0)
         self.assertEqual(self.cli(stdin="close\nls /\nconnect %s\nls /" % self.ens.hosts), (0, "[x, zookeeper]\n", "Not connected\n"))
 
     def test_deleteall_says_what_remains(self):
@@ -704,7 +705,7 @@ class AtATerminal(harness.Case):
             t.line("getacl /")
             t.see(r"\n.*\bgetacl\b.*\bgetAcl\b.*\n")
             t.line("quit")
-            self.assertEqual(t.end(), 0)
+            self.assertEqual(t.end(), 127)  # the exit code of the unknown command
             self.assertEqual(zkcli(ens.hosts, "get", "/\u00fc")[1], "\u65e5\u672c\n")
             zkcli(ens.hosts, "delete", "/\u00fc")
 
