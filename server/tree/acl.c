@@ -8,6 +8,7 @@
 #include "base/secret.h"
 #include "base/xalloc.h"
 #include "tree/dn.h"
+#include "tree/java_set.h"
 #include "tree/tree_private.h"
 #include "wire/java_text.h"
 #include "wire/proto.h"
@@ -317,6 +318,37 @@ static bool *find_repeated(struct vector acl, bool *comparable)
 
 /* --- identities --- */
 
+/* Converts between a hash code and the hash of a java_key. The conversion is its own inverse. */
+static uint32_t spread(uint32_t hash)
+{
+    return hash ^ hash >> 16;
+}
+
+/* Sorts the identities as Apache ZooKeeper lists them: by the buckets of a hash table with its initial size. `whoAmI`
+ * and the ACL scheme auth show this order. Source: ServerCnxn.authInfo, Id.hashCode(). */
+static void sort_identities(struct bytes *ids)
+{
+    struct vector all = vector_trusted(bytes_slice(ids));
+    size_t n = (size_t)all.count;
+    struct java_key *keys = xmalloc(n * sizeof *keys);
+    struct cursor at = vector_elements(all);
+    for (size_t i = 0; i < n; i++) {
+        const uint8_t *from = at.p;
+        struct identity who;
+        jute_get_identity(&at, &who);
+        uint32_t hash = 37 * (37 * 17 + spread(java_key_of(who.scheme).hash)) + spread(java_key_of(who.id).hash);
+        keys[i] = (struct java_key){from, (int32_t)(at.p - from), spread(hash)};
+    }
+    java_keys_sort(keys, n, JAVA_BITS_DEFAULT);
+
+    struct bytes sorted = {0};
+    bytes_i32(&sorted, all.count);
+    for (size_t i = 0; i < n; i++) bytes_put(&sorted, keys[i].p, (size_t)keys[i].len);
+    bytes_free(ids);
+    *ids = sorted;
+    free(keys);
+}
+
 static int32_t add_identity(struct bytes *ids, struct identity who)
 {
     if (bytes_waiting(ids) == 0) bytes_i32(ids, 0);
@@ -331,6 +363,7 @@ static int32_t add_identity(struct bytes *ids, struct identity who)
     if (bytes_waiting(ids) + (size_t)who.scheme.len + (size_t)who.id.len + 8 > JUTE_MAXBUFFER) return ZK_AUTH_FAILED;
     jute_put_identity(ids, who);
     be32_put(ids->data + ids->head, (uint32_t)have.count + 1);
+    sort_identities(ids);
     return ZK_OK;
 }
 

@@ -113,6 +113,9 @@ case("identities", HELLO, ["whoAmI"], ANN, ["whoAmI"], ANN, BOB, ["auth", "diges
      ["auth", "digest", "a:b:c"], ["whoAmI"], SUPER, ["whoAmI"], ["auth", "ip", "9.9.9.9"], ["auth", "ip", None],
      ["auth", "digest", "\u00e9:\udcff"], ["whoAmI"], ["create", "/all", "", [[31, "auth", ""]]],
      ["getACL", "/all"])
+case("the order of one to six identities", *([k, *step] for k in range(4) for step in (HELLO, *(step for n in range(6) for step in (
+     ["auth", "digest", "user%d:%d" % (n, k)], ["whoAmI"], ["create", "/o%d%d" % (k, n), "", [[31, "auth", ""], [1, "auth", ""]]],
+     ["getACL", "/o%d%d" % (k, n)])))))
 # Apache's members do not agree on characters beyond U+FFFF, because Apache's encoding does not preserve them.
 case("characters beyond U+FFFF", HELLO, ["auth", "digest", "\U0001f600"], ["whoAmI"], ["create", "/s", "", [[31, "auth", ""], [1, "digest",
      "\u00e9\U0001f600:\udcff"]]], ["getACL", "/s"], ["setData", "/s", "x"], servers=(1,))

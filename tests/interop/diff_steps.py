@@ -130,15 +130,12 @@ def read_paths_stat(r, n):
 
 
 def read_ids(r, n):
-    """The order of a client's identities differs: see docs/apache/rare-differences.md."""
-    return "[%s]" % " ".join(sorted("%s:%s" % (show(r.buf()), show(r.buf())) for _ in range(r.take("i"))))
+    return "[%s]" % " ".join("%s:%s" % (show(r.buf()), show(r.buf())) for _ in range(r.take("i")))
 
 
 def read_acl_stat(r, n):
-    """Returns an ACL as text. The order of its entries is compared, except for entries that replace the identities of one client."""
     entries = ["%d@%s:%s" % (r.take("i"), show(r.buf()), show(r.buf())) for _ in range(r.take("i"))]
-    digests = iter(sorted(e for e in entries if "@'digest'" in e))
-    return "[%s] %s" % (" ".join(next(digests) if "@'digest'" in e else e for e in entries), n.stat(r.stat()))
+    return "[%s] %s" % (" ".join(entries), n.stat(r.stat()))
 
 
 def read_int(r, n):

@@ -350,7 +350,7 @@ TEST(who_am_i_lists_identities_and_no_secrets)
     ck_heard(&d, 0, "-4 OK, -4 OK");
     ask_raw(&d, 0, 1, OP_WHO_AM_I, SLICE_NULL);
     struct cursor c = body(1);
-    static const char *const expected[][2] = {{"ip", "127.0.0.1"}, {"digest", "user"}, {"digest", "other"}};
+    static const char *const expected[][2] = {{"digest", "other"}, {"ip", "127.0.0.1"}, {"digest", "user"}};
     ck_assert_int_eq(cursor_i32(&c), 3);
     for (int i = 0; i < 3; i++) {
         struct identity who;

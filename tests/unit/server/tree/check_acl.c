@@ -110,7 +110,7 @@ TEST(digest_vectors)
     ck_assert_int_eq(digest("user:pass", NULL), ZK_OK);
     ids_are("ip:127.0.0.1 digest:user:smGaoVKd/cQkjm7b88GyorAUz20= ");
     ck_assert_int_eq(digest("super:admin", NULL), ZK_OK);
-    ids_are("ip:127.0.0.1 digest:user:smGaoVKd/cQkjm7b88GyorAUz20= digest:super:xQJmxLMiHGwaqBvst5y6rkB6HQs= ");
+    ids_are("digest:super:xQJmxLMiHGwaqBvst5y6rkB6HQs= ip:127.0.0.1 digest:user:smGaoVKd/cQkjm7b88GyorAUz20= ");
 }
 
 /* Without a colon, the whole id is hashed and precedes the hash. With several colons, all but the first belong to the
@@ -120,8 +120,8 @@ TEST(digest_forms)
     ck_assert_int_eq(digest("", NULL), ZK_OK);
     ck_assert_int_eq(digest("abc", NULL), ZK_OK);
     ck_assert_int_eq(digest("a:b:c", NULL), ZK_OK);
-    ids_are("ip:127.0.0.1 digest::2jmj7l5rSw0yVb/vlWAYkK/YBwk= digest:abc:qZk+NkcGgWq6PiVxeFDCbJzQ2J0= "
-            "digest:a:cLzgnoJ6mP5qz3w+mwvPE2vDgu0= ");
+    ids_are("digest::2jmj7l5rSw0yVb/vlWAYkK/YBwk= digest:a:cLzgnoJ6mP5qz3w+mwvPE2vDgu0= ip:127.0.0.1 "
+            "digest:abc:qZk+NkcGgWq6PiVxeFDCbJzQ2J0= ");
 }
 
 /* Each algorithm that zoo.cfg accepts exists. */
@@ -137,7 +137,7 @@ TEST(digest_algorithms)
     rules.digest_algorithm = "sha-256";
     auth_init(&ids, SLICE_OF("127.0.0.1"));
     ck_assert_int_eq(digest("user:pass", NULL), ZK_OK);
-    ids_are("ip:127.0.0.1 digest:user:70yRTFkWmLJo2zxkFj6v2nIJpjDyNuvw7r8EVGDfcjo= ");
+    ids_are("digest:user:70yRTFkWmLJo2zxkFj6v2nIJpjDyNuvw7r8EVGDfcjo= ip:127.0.0.1 ");
     rules.digest_algorithm = "MD2";
     ck_assert_int_eq(digest("user:pass", NULL), ZK_AUTH_FAILED);
 }
@@ -172,7 +172,7 @@ TEST(super)
     ck_assert_int_eq(digest("super:wrong", super_digest), ZK_OK);
     ck_assert(!acl_allows(&rules, acl(), PERM_READ, who()));
     ck_assert_int_eq(digest("super:admin", super_digest), ZK_OK);
-    ids_are("ip:127.0.0.1 digest:super:nXindoZMsrhmm0JDlDwACbCSBn0= super: digest:super:xQJmxLMiHGwaqBvst5y6rkB6HQs= ");
+    ids_are("digest:super:xQJmxLMiHGwaqBvst5y6rkB6HQs= super: ip:127.0.0.1 digest:super:nXindoZMsrhmm0JDlDwACbCSBn0= ");
     ck_assert(acl_allows(&rules, acl(), PERM_READ, who()));
     ck_assert(acl_allows(&rules, acl(), PERM_ADMIN, who()));
 }
@@ -453,7 +453,7 @@ TEST(auth_expands_to_all_that_was_proved)
     auth_add_x509(&rules, &ids, SLICE_OF("CN=a"));
     auth_add_sasl(&rules, &ids, SLICE_OF("bob"));
     ck_assert_int_eq(fixup(), ZK_OK);
-    out_is("1@x509:CN=a 1@sasl:bob ");
+    out_is("1@sasl:bob 1@x509:CN=a ");
 }
 
 TEST(ids_of_sasl_are_principals)
