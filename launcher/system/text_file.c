@@ -56,6 +56,7 @@ int text_file_read(struct bytes *text, const char *file, char **why)
         bytes_put(text, p, (size_t)(end - p));
         bytes_free(&b);
     } else {
+        if (b.head > 0) bytes_reserve_tail(&b, 0); /* removes the mark, which bytes_text() would return */
         *text = b;
     }
     return 0;

@@ -248,6 +248,17 @@ class InCi(Case):
         self.assertEqual(self.shell(script, "--write-known", junit)[0], 2)
 
     @harness.slow
+    def test_a_known_file_with_a_byte_order_mark(self):
+        known = os.path.join(self.folder, "known")
+        for encoding in "utf-8-sig", "utf-16":
+            with open(known, "w", encoding=encoding) as f:
+                f.write("create /job*\r\n")
+            status, out, err = self.shell("zk create /job", "--faults", "reply-lost", "--known", known, "--write-known", known)
+            self.assertEqual(status, 0, out + err)
+            with open(known, encoding="utf-8") as f:
+                self.assertEqual(f.read().splitlines(), ["create /job*"])
+
+    @harness.slow
     def test_one_error_without_a_mistake_and_with_two_paths_is_one_entry(self):
         script = 'for name in a b; do "$0" create /$name 2>/dev/null || { echo "error: cannot register /$name"; exit 1; }; done'
         status, out, _ = self.shell(script, "--faults", "reply-lost,request-lost", "--requests", "create *")
