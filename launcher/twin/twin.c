@@ -428,6 +428,44 @@ static void warn_of_differences(struct twin *t, const struct original *o, const 
     }
 }
 
+/* --- required authentication --- */
+
+/* Returns true unless the line certainly leaves a switch off. */
+static bool may_be_true(const struct original_line *l, const char *key)
+{
+    char *value = unquoted(l->value);
+    bool is_true = conf_same_value(key, value, "true");
+    free(value);
+    return is_true || l->certainty == LINE_UNKNOWN;
+}
+
+/* Warns if only the original rejects clients without authentication, because a test of that would be invalid. */
+static void warn_of_open_access(struct twin *t, const struct original *o, const struct topology *options,
+                                const struct topology *topology)
+{
+    static const struct {
+        const char *key, *options;
+    } switches[] = {{"sessionRequireClientSASLAuth", "--sasl --set sessionRequireClientSASLAuth=true"},
+                    {"enforce.auth.enabled", "--sasl --set enforce.auth.enabled=true --set enforce.auth.schemes=sasl"}};
+    size_t n = 0;
+    for (size_t i = 0; i < sizeof switches / sizeof *switches; i++) {
+        const char *key = switches[i].key;
+        const struct setting *own = setting_map_find(&topology->settings, key);
+        if (is_set(options, key) || (own && conf_same_value(key, own->value, "true"))) continue;
+
+        for (size_t at = 0; at < o->n; at++) {
+            const struct original_line *l = original_find(&o->confs[at], key);
+            if (!l || !may_be_true(l, key)) continue;
+
+            warn(t, &n, l,
+                 xasprintf("the twin leaves out this setting, so it can accept clients that the original rejects; to "
+                           "require SASL, add %s",
+                           switches[i].options));
+            break;
+        }
+    }
+}
+
 /* --- settings that the original does not have --- */
 
 /* Gives the twin the defaults of ZooKeeper where the launcher or zkserver has other ones. */
@@ -485,6 +523,7 @@ bool twin_plan(struct twin *t, const struct original *o, struct topology *topolo
         twin_note(t, TWIN_DIFFERS, xstrdup("zoo.cfg"), xstrdup("the whole file"), xstrdup(""),
                   "other files in the folder describe an ensemble; to copy zoo.cfg instead, give that file to --like");
     if (ok) warn_of_differences(t, o, &options, topology);
+    if (ok) warn_of_open_access(t, o, &options, topology);
     if (ok) take_metrics(t, o, topology);
     for (size_t i = 0; ok && i < o->n_gaps; i++)
         twin_note(t, TWIN_UNKNOWN, xstrdup(o->gaps[i].file), xstrdup(o->gaps[i].what), xstrdup(""), o->gaps[i].remedy);

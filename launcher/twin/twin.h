@@ -34,7 +34,8 @@ struct twin {
     struct twin_row *rows;
     size_t n, cap;
     json_t *noted; /* its keys are the lines of the rows */
-    /* One line for each line of the original that the twin accepts, and that Apache ZooKeeper ignores or rejects */
+    /* One line for each line of the original that the twin accepts, and that Apache ZooKeeper ignores or rejects. One
+     * line for each setting that requires authentication, and that the twin leaves out. */
     struct bytes warnings;
 };
 
