@@ -32,6 +32,7 @@ struct remote *remote_open(const char *name, const char *host, uint16_t port, co
         zk_auth(zk, auth->list[i].scheme, slice_str(auth->list[i].secret), NULL, NULL);
     if (zk) zk_exists(zk, "/", NULL, zk_answer_take, &granted);
     if (zk) err = zk_await_within(zk, &granted, SESSION_WITHIN_MS);
+    if (err == ZK_NO_AUTH) err = ZK_OK; /* the ACL of the root is only checked within a session */
     if (zk && err != ZK_OK) {
         if (granted.done) zk_explain_problem(zk);
         const char *problem = zk_problem(zk);

@@ -32,9 +32,10 @@ struct remote *remote_open(const char *name, const char *host, uint16_t port, co
                            char **why);
 /* Limits the number of znodes that are read in a second; 0: no limit. */
 void remote_limit(struct remote *r, long rate);
-/* Reads the whole tree. A concurrent change may or may not be included; s->read_from and s->zxid are the zxids at the
- * beginning and at the end. Returns an exit code, with *why on failure. */
-int remote_read(struct remote *r, struct state *s, char **why);
+/* Reads the znode `top` and its descendants. In the resulting tree, its ancestors exist but are empty. A concurrent
+ * change may or may not be included; s->read_from and s->zxid are the zxids at the beginning and at the end. Returns an
+ * exit code, with *why on failure. */
+int remote_read(struct remote *r, struct state *s, const char *top, char **why);
 /* Reads only these znodes again. In the resulting tree, their ancestors exist but are empty. Returns an exit code, with
  * *why on failure. */
 int remote_read_again(struct remote *r, struct state *s, char *const *paths, size_t n, char **why);

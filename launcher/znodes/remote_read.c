@@ -117,12 +117,13 @@ static bool load_znodes(const struct remote_reader *g, struct tree *t)
     bool ok = true;
     for (size_t i = 0; ok && i < g->n_found; i++) {
         const struct found_znode *f = &g->found[i];
-        if (!g->all && strcmp(f->path, "/") != 0) load_parents(t, f->path);
+        bool is_start = !g->all || f->path == g->walk.paths[0];
+        if (is_start && strcmp(f->path, "/") != 0) load_parents(t, f->path);
         /* If a znode was deleted and created again while it was read, the tree may contain its children without their
          * parent. */
         if (has_parent(t, f->path)) ok = tree_load(t, slice_of(g->nodes.data + f->at, f->len), g->last_zxid) >= 0;
     }
-    if (!g->all && !tree_find(t, SLICE_OF("/"))) load_parents(t, "/");
+    if (!tree_find(t, SLICE_OF("/"))) load_parents(t, "/");
     snap_end_put(&end);
     ok = ok && load(t, &end, g->last_zxid);
     bytes_free(&end);
@@ -333,9 +334,9 @@ static int read_znodes(struct remote *r, struct state *s, char *const *paths, si
     return exit;
 }
 
-int remote_read(struct remote *r, struct state *s, char **why)
+int remote_read(struct remote *r, struct state *s, const char *top, char **why)
 {
-    return read_znodes(r, s, (char *[]){"/"}, 1, true, why);
+    return read_znodes(r, s, (char *[]){(char *)top}, 1, true, why);
 }
 
 int remote_read_again(struct remote *r, struct state *s, char *const *paths, size_t n, char **why)

@@ -633,9 +633,19 @@ static int read_remote(struct state *s, const struct source *from, int64_t at, c
     struct remote *remote = remote_open(from->name, from->host, from->port, from->auth, why);
     if (!remote) return EXIT_REFUSED;
     remote_limit(remote, from->rate);
-    int exit = remote_read(remote, s, why);
+    const char *top = from->top ? from->top : "/";
+    int exit = remote_read(remote, s, top, why);
     s->remote = remote;
+
+    /* A result without its first znode would look like an empty tree. */
+    const struct znode *first = exit ? NULL : tree_find(s->tree, slice_str(top));
+    bool is_denied = first && state_unreadable(s, first);
+    if (is_denied) {
+        fail_with(why, "%s: the ACL of %s denies read access; give credentials with --auth", from->name, top);
+        exit = EXIT_REFUSED;
+    }
     if (exit) state_free(s);
+    s->is_denied = is_denied;
     return exit;
 }
 

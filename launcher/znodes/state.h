@@ -30,6 +30,7 @@ struct source {
     uint16_t port;
     const struct remote_auth *auth; /* credentials for an attached server; borrowed */
     long rate;                      /* maximum number of znodes that are read from `host` in a second; 0: no limit */
+    const char *top;                /* the subtree that is read from `host`; NULL: all znodes; borrowed */
 };
 
 struct sources {
@@ -108,6 +109,7 @@ struct state {
     size_t n_unreadable;
     /* No log reaches the end of the snapshot, so later transactions may be missing */
     bool unlogged;
+    bool is_denied; /* state_read() has failed because the client may not read the first znode */
 };
 
 enum { STATE_NEWEST = DISK_NEWEST };

@@ -157,7 +157,7 @@ static int run_export(const struct command *self, struct globals *g, int argc, c
     if (given.apache && !folder && (exit = cluster_refuse_attached(g, "export --apache"))) return exit;
     if (file && output_file_check(file, OUTPUT_FOLDERS_EXIST, &why) != 0) return talk_fail(EXIT_FAILED, why);
     const enum disk_use use = given.apache ? DISK_TO_COPY_LOG : DISK_TO_COPY_TREE;
-    struct selection chosen = {.names = {given.server}, .n = 1, .use = use, .auth = &given.auth};
+    struct selection chosen = {.names = {given.server}, .n = 1, .use = use, .auth = &given.auth, .top = given.path};
     exit = selection_open(&chosen, g, &why);
     if (!exit) exit = selection_read(&chosen, given.at, &why);
     exit = exit ? talk_fail(exit, why) : export(g, &given, &chosen.states[0], chosen.from[0], file);

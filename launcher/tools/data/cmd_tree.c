@@ -83,12 +83,18 @@ static void put_line(void *arg, const struct znode *n, int depth)
     json_decref(row);
 }
 
+/* Returns the number of znodes that were read. A client reads only the subtree. */
+static size_t count_read(const struct state *s, const char *path)
+{
+    return s->remote && path[1] ? (size_t)tree_descendants(s->tree, slice_str(path)) + 1 : state_znodes(s);
+}
+
 /* Appends the header for an attached server. The data can change while they are read. */
-static void put_remote_head(struct bytes *b, const struct state *s, const struct source *from)
+static void put_remote_head(struct bytes *b, const struct state *s, const struct source *from, size_t n)
 {
     bytes_printf(b, "%s, read by a client: zxid 0x%" PRIx64, from->name, (uint64_t)s->read_from);
     if (s->zxid != s->read_from) bytes_printf(b, " to 0x%" PRIx64 " (the data changed meanwhile)", (uint64_t)s->zxid);
-    bytes_printf(b, ", %zu znodes", state_znodes(s));
+    bytes_printf(b, ", %zu znode%s", n, plural(n));
     if (s->n_unreadable) bytes_printf(b, ", %zu of them unreadable (use --auth)", s->n_unreadable);
     bytes_printf(b, "\n");
 }
@@ -116,8 +122,8 @@ static int show(const struct globals *g, const struct state *s, const struct sou
     if (!isatty(STDOUT_FILENO)) progress_begin("writing znodes");
     if (g->json) {
         json_t *first =
-            OBJECT(tree_heading, (server, from->name), (zxid, s->zxid), (committed, sure), (znodes, state_znodes(s)),
-                   (sessions, NULL_UNLESS(!s->remote, tree_session_count(s->tree))));
+            OBJECT(tree_heading, (server, from->name), (zxid, s->zxid), (committed, sure),
+                   (znodes, count_read(s, path)), (sessions, NULL_UNLESS(!s->remote, tree_session_count(s->tree))));
         if (s->remote) FIELD_SET(first, tree_heading, zxid_from, s->read_from);
         if (s->remote) FIELD_SET(first, tree_heading, unreadable, s->n_unreadable);
         talk_json(first);
@@ -127,7 +133,7 @@ static int show(const struct globals *g, const struct state *s, const struct sou
         return EXIT_DONE;
     }
     if (s->remote)
-        put_remote_head(&l.out, s, from);
+        put_remote_head(&l.out, s, from, count_read(s, path));
     else
         bytes_printf(&l.out, "%s, from its files: zxid 0x%" PRIx64 ", epoch %" PRId64 ", %zu znodes, %zu session%s\n",
                      from->name, (uint64_t)s->zxid, zxid_epoch(s->zxid), state_znodes(s), tree_session_count(s->tree),
@@ -149,7 +155,7 @@ static int run_tree(const struct command *self, struct globals *g, int argc, cha
     if (!command_parse(self, g, argc, argv, &exit)) return exit;
     const char *path = optind < argc ? argv[optind] : "/";
     if (optind < argc && !operand_take_subtree(self, argv[optind])) return EXIT_USAGE;
-    struct selection chosen = {.names = {given.server}, .n = 1, .auth = &given.auth};
+    struct selection chosen = {.names = {given.server}, .n = 1, .auth = &given.auth, .top = path};
     struct state *s = &chosen.states[0];
     exit = selection_open(&chosen, g, &why);
     if (!exit) exit = selection_read(&chosen, given.at, &why);

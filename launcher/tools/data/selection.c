@@ -9,6 +9,7 @@ int selection_open(struct selection *s, const struct globals *g, char **why)
     bool folders = s->n > 0;
     for (size_t i = 0; i < s->n; i++) folders = folders && s->names[i] && source_is_folder(s->names[i]);
     if (!folders && sources_with_lineage(&s->sources, g, why) != 0) return EXIT_FAILED;
+    for (size_t i = 0; i < s->sources.n; i++) s->sources.list[i].top = s->top;
     int exit = s->auth ? sources_authenticate(&s->sources, s->auth, why) : 0;
     for (size_t i = 0; i < s->n && !exit; i++) {
         if (s->names[i] || s->sources.attached)

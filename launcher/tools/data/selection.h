@@ -13,6 +13,7 @@ struct selection {
     size_t n;
     enum disk_use use;        /* for a copy, the default server must have each acknowledged write */
     struct remote_auth *auth; /* the values of --auth, which are freed with the selection; may be NULL */
+    const char *top;          /* an attached server reads only this subtree; may be NULL */
     /* Result */
     const struct source *from[SELECTION_MOST];
     struct state states[SELECTION_MOST]; /* for the caller; they are freed with the selection */

@@ -316,7 +316,7 @@ static void end_sessions(struct state *s, struct original_data *d)
 static int read_running(struct state *s, struct original_data *d, char **why)
 {
     int exit = EXIT_REFUSED; /* there is no session yet; after another error, no second one is opened */
-    for (size_t i = 0; i < d->hosts->count && exit == EXIT_REFUSED; i++) {
+    for (size_t i = 0; i < d->hosts->count && exit == EXIT_REFUSED && !s->is_denied; i++) {
         const struct host *h = &d->hosts->list[i];
         char *name = xasprintf("%s:%s", h->name, h->port);
         struct source from = {.id = NO_SERVER,

@@ -9,6 +9,7 @@ import time
 import ensemble
 import harness
 from ensemble import wait_for
+from kazoo.security import make_digest_acl
 
 from attach_case import Case, SECRET
 from zkserver_case import alive
@@ -152,6 +153,29 @@ class Reading(Case):
         self.check_export(folder)
         self.check_differences(ens, folder, zk)
 
+    @harness.slow
+    def test_an_open_subtree_below_closed_znodes(self):
+        ens = self.foreign()
+        zk = self.kazoo(ens.hosts, auth_data=[("digest", "joe:" + SECRET)])
+        zk.create("/closed/shop/price", b"7", makepath=True)
+        for path in "/closed", "/":
+            zk.set_acls(path, [make_digest_acl("joe", SECRET, all=True)])
+        folder, file = self.attach(ens.hosts), os.path.join(self.folder, "znodes.json")
+
+        twin = ["up", "--like", ens.hosts, "--data"]
+        for args in ["export", file], ["export", file, "/closed"], ["export", "-"], ["tree"], ["tree", "/closed"], ["diff", "1", "2"], twin:
+            status, out, err = self.pc(self.cluster("twin") if args is twin else folder, *args)
+            self.assertEqual((status, out, os.path.exists(file)), (4, "", False), err)
+            self.assertRegex(err, "ACL.*--auth")
+        self.assertIn("has no znode", self.pc(folder, "tree", "/closed/none")[2])
+
+        result = self.objects(folder, "export", file, "/closed/shop")[0]
+        self.assertEqual((result["znodes"], result["unreadable_left_out"]), (2, 0))
+        head, znodes = self.tree(folder, "/closed/shop")
+        self.assertEqual((head["znodes"], list(znodes), znodes["/closed/shop/price"]["data"]), (2, ["/closed/shop", "/closed/shop/price"], "7"))
+        self.assertIn("/zookeeper/config", self.tree(folder, "/zookeeper")[1])
+        self.assertIn("/closed/shop/price", self.tree(folder, "--auth", "digest:joe:" + SECRET)[1])
+
     def check_trees(self, ens, folder):
         before = ens[1].zxid()
         head, znodes = self.tree(folder, "--server", "zoo1")
@@ -168,7 +192,7 @@ class Reading(Case):
         self.assertTrue(znodes["/private"]["unreadable"])
         self.assertNotIn("data", znodes["/private"])
         self.assertNotIn("/private/below", znodes)
-        self.assertRegex(self.ok(folder, "tree", "/private"), r"(?m)--auth.*\n\n/private  \S+$")
+        self.assertRegex(self.ok(folder, "tree"), r"(?ms)--auth.*^ +private  \S+$")
         secrets = os.path.join(self.folder, "secrets")
         with open(secrets, "w") as f:
             f.write("# of joe\ndigest:joe:%s\n" % SECRET)
