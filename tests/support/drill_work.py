@@ -39,7 +39,7 @@ import time
 import traceback
 
 from kazoo.client import KazooClient, KazooState
-from kazoo.exceptions import KazooException
+from kazoo.exceptions import KazooException, NodeExistsError
 from kazoo.security import make_digest_acl
 
 
@@ -217,7 +217,8 @@ def follows_jobs():
 
     def work():
         zk.set("/beat", b"")
-        zk.create("/jobs/job")
+        with contextlib.suppress(NodeExistsError):  # the fault can also lose the previous delete
+            zk.create("/jobs/job")
         zk.delete("/jobs/job")
     zk.get_children("/jobs", on_event)
     repeat(work, threading.Event(), pause=0.5)
