@@ -199,6 +199,22 @@ bool connect_is_of_launcher(struct slice frame)
     return connect_request_get(&c, &connect) && slice_equal(connect.passwd, slice_of(passwd, sizeof passwd));
 }
 
+bool request_has_succeeded(int32_t op, int32_t error)
+{
+    return error == ZK_OK || (error == ZK_NO_NODE && op == OP_EXISTS);
+}
+
+bool request_makes_stateful(int32_t op, struct slice frame)
+{
+    /* Decoding each request would double the cost. The flag for a watch and the mode of a create are its last byte. */
+    if (frame.p[frame.len - 1] == 0 && op != OP_ADD_WATCH) return false;
+
+    struct request_part part;
+    for (struct request_parts parts = request_parts(frame); request_part_next(&parts, &part);)
+        if ((part.is_ephemeral || part.watches) && !path_is_within(part.path, SLICE_OF("/zookeeper"))) return true;
+    return false;
+}
+
 int32_t reply_error(struct slice frame, int32_t op)
 {
     struct cursor c = cursor_slice(frame);

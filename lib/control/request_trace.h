@@ -83,6 +83,11 @@ bool connect_is_of_launcher(struct slice frame);
 /* Returns the error in a reply, also that of an operation in a multi; 0 if there is none, or if the reply is malformed.
  * op: the result of request_op() for its request. */
 int32_t reply_error(struct slice frame, int32_t op);
+/* Returns true if a reply with this error is a success. NoNode is one for `exists`. */
+bool request_has_succeeded(int32_t op, int32_t error);
+/* Returns true if a request creates an ephemeral znode or sets a watch, provided that it succeeds. Curator watches
+ * /zookeeper/config in each session, so that subtree does not count. op: its request_op(), which is not OP_ERROR. */
+bool request_makes_stateful(int32_t op, struct slice frame);
 /* Returns the path of a watch event in a frame that is sent; null if it is no event. */
 struct slice event_path(struct slice frame);
 

@@ -1,5 +1,6 @@
 /* The files in which a supervised zkserver records what its clients cost: requests, watches and ephemeral znodes.
- * server/faults writes them, and launcher/cluster/members reads them. Pure.
+ * server/faults writes them, and launcher/cluster/members reads them. For Apache ZooKeeper, the relay of its clients
+ * writes the records about sessions (launcher/cluster/network/relayed_sessions.h). Pure.
  *
  * A file is a sequence of records in the byte order of the machine. The supervisor deletes the files at `up` and
  * `reset`. A change of their format raises the launcher's PROTOCOL_NUMBER. */
@@ -15,7 +16,11 @@
 /* The records USAGE_OWN_SESSION. They have their own file, so that a probe does not make the server map USAGE_COUNTS.
  */
 #define USAGE_OWN ".own.counts"
-/* This empty file exists if the server may have received requests that it has not counted. */
+/* The records of a relay, with the kinds of USAGE_COUNTS. Its USAGE_REQUESTS have the number 0 and no text, so they
+ * show only that a session has sent a request. */
+#define USAGE_OF_RELAY ".relay.counts"
+/* This file exists if the server may have received requests that it has not counted. If it is empty, sessions can be
+ * missing too. Otherwise a relay has reported all of them. */
 #define USAGE_UNCOUNTED ".uncounted"
 /* The state of the clients when the server answered the last control message "usage". */
 #define USAGE_REPORT ".report"
@@ -58,6 +63,9 @@ enum usage_kind {
 
     /* In USAGE_COUNTS. The session has had an ephemeral znode or a watch outside /zookeeper. */
     USAGE_STATEFUL,
+
+    USAGE_RELAYED,    /* in USAGE_OF_RELAY; number: the time of the event that has begun a connection of the session */
+    USAGE_INNER_PORT, /* in the USAGE_REPORT of a relay; number: the port of the process on 127.0.0.1 */
 
     USAGE_KINDS
 };

@@ -1,6 +1,7 @@
 /* Polls Apache ZooKeeper with four-letter words, reads its log, and reports changes of its state as events. */
 #include "launcher/cluster/apache/apache_member.h"
 
+#include <errno.h>
 #include <event2/buffer.h>
 #include <event2/bufferevent.h>
 #include <jansson.h>
@@ -21,8 +22,10 @@
 #include "launcher/cluster/members/adapter.h"
 #include "launcher/cluster/members/fourletter.h"
 #include "launcher/cluster/network/dial.h"
+#include "launcher/cluster/network/relayed_sessions.h"
 #include "launcher/cluster/security/security.h"
 #include "launcher/cluster/view.h"
+#include "launcher/disks/disk_reader.h"
 #include "launcher/protocol/fields.h"
 #include "launcher/system/text.h"
 #include "os/clock.h"
@@ -37,6 +40,7 @@ struct apache {
     struct adapter_host host;
     struct apache_expiry *expiry; /* the operation that answers the control message expiry_id, or NULL */
     int64_t expiry_id;
+    int64_t expiry_began_us;
     bool expiry_closes;               /* that message has the field `close` */
     struct apache_reconfig *reconfig; /* the operation that answers the control message reconfig_id, or NULL */
     int64_t reconfig_id;
@@ -44,6 +48,7 @@ struct apache {
     int64_t members_version;
     int voters;
     struct apache_tail *log;
+    struct relayed_sessions *sessions; /* NULL if the relay cannot report all of them */
     struct apache_steps *steps;
     size_t n_detours;            /* number of detours that its process has */
     struct bufferevent *channel; /* connection to the supervisor */
@@ -280,6 +285,23 @@ static void answer_status(struct apache *a)
     a->status_id = 0;
 }
 
+/* Reads the epoch of a learner when it begins to serve. It has stored that epoch during its synchronisation. */
+static void take_epoch(const struct apache *a, struct apache_status *s)
+{
+    if (!s->serving || strcmp(s->state, "leading") == 0) return;
+    bool is_same_role = a->now.serving && strcmp(a->now.state, s->state) == 0;
+    s->stored_epoch = is_same_role ? a->now.stored_epoch : disk_summarize(DISK_OF(a->member)).extent.current_epoch;
+}
+
+/* A poll detects the end of serving late, when a client may already have reacted. The relay has the exact time. */
+static struct adapter_evidence take_evidence(struct apache *a)
+{
+    bool leads = a->now.serving && strcmp(a->now.state, "leading") == 0;
+    return (struct adapter_evidence){.stopped_us = a->sessions ? relayed_sessions_take_answer(a->sessions) : 0,
+                                     .accepted_us = leads ? apache_tail_take_acceptance(a->log) : 0,
+                                     .reports_sessions = a->sessions != NULL};
+}
+
 static void answered(struct apache *a, const char *text)
 {
     bool srvr = strcmp(a->word, "srvr") == 0;
@@ -292,7 +314,10 @@ static void answered(struct apache *a, const char *text)
                               .sessions = -1};
     s.sessions = a->now.sessions;
     s.mismatches = a->now.mismatches;
-    if (srvr && apache_srvr(text, &s)) a->now = s;
+    if (srvr && apache_srvr(text, &s)) {
+        take_epoch(a, &s);
+        a->now = s;
+    }
     if (srvr && !a->release) a->release = release_of(text);
     if (srvr) follow_members(a, true);
     a->answered_us = clock_us();
@@ -301,7 +326,8 @@ static void answered(struct apache *a, const char *text)
         a->counted_us = a->answered_us;
         compare_data(a);
     }
-    if (adapter_changes(a->channel, &a->now, &a->told, 0)) a->waited_us = a->answered_us;
+    const struct adapter_evidence evidence = srvr ? take_evidence(a) : (struct adapter_evidence){0};
+    if (adapter_changes(a->channel, &a->now, &a->told, evidence)) a->waited_us = a->answered_us;
     bool counts = a->status_id || a->answered_us - a->counted_us >= FRESH_US;
     if (srvr && counts && a->now.serving && !a->host.hurried(a->host.arg)) {
         ask(a, "mntr");
@@ -363,6 +389,7 @@ static void message_step(struct apache *a, const json_t *message)
                 "when the server started");
 }
 
+/* The server cuts the client's connection before it replies. So the expiry gets the time of the control message. */
 static void on_expired_one(void *arg, int64_t session)
 {
     struct apache *a = arg;
@@ -370,7 +397,8 @@ static void on_expired_one(void *arg, int64_t session)
         adapter_event(a->channel, EVENT_OBJECT(TRACE_SESSION_CLOSED, (session, session),
                                                (reason, reason_text(REASON_SERVICE_STOPPED))));
     else
-        adapter_event(a->channel, EVENT_OBJECT(TRACE_SESSION_EXPIRED, (session, session), (reason, "ordered")));
+        adapter_event_at(a->channel, EVENT_OBJECT(TRACE_SESSION_EXPIRED, (session, session), (reason, "ordered")),
+                         a->expiry_began_us);
 }
 
 static void on_expired(void *arg, const struct apache_expired *what)
@@ -394,8 +422,24 @@ static void message_expire(struct apache *a, const json_t *message)
         return;
     }
     a->expiry_id = id_of(message);
+    a->expiry_began_us = clock_us();
     a->expiry_closes = FIELD(message, control_message, close);
     a->expiry = apache_expire(a->base, host_of(a), port_of(a), message, on_expired_one, on_expired, a);
+}
+
+/* Sends the expiries that the server has logged, so that they precede the answer. */
+static void message_counts(struct apache *a, const json_t *message)
+{
+    apache_tail_read(a->log, a->channel, a->voters);
+    answer(a, id_of(message), a->sessions ? NULL : "no relay reports the sessions of this server");
+}
+
+static void message_usage(struct apache *a, const json_t *message)
+{
+    if (a->sessions && !relayed_sessions_report(a->sessions, a->member->inner_port))
+        answer(a, id_of(message), strerror(errno));
+    else
+        message_counts(a, message);
 }
 
 static void message_links(struct apache *a, const json_t *message)
@@ -447,10 +491,20 @@ static void take_message(void *arg, const json_t *message)
     static const struct {
         const char *name;
         void (*take)(struct apache *a, const json_t *message);
-    } messages[] = {{"net", message_relayed},  {"sessions", message_relayed},        {"reset-client", message_relayed},
-                    {"owner", message_expire}, {"clients", message_clients},         {"stepdown", message_stepdown},
-                    {"clock", message_clock},  {"expire", message_expire},           {"reconfig", message_reconfig},
-                    {"links", message_links},  {"certificate", message_certificate}, {"step", message_step}};
+    } messages[] = {{"net", message_relayed},
+                    {"sessions", message_relayed},
+                    {"reset-client", message_relayed},
+                    {"owner", message_expire},
+                    {"clients", message_clients},
+                    {"stepdown", message_stepdown},
+                    {"clock", message_clock},
+                    {"expire", message_expire},
+                    {"reconfig", message_reconfig},
+                    {"links", message_links},
+                    {"certificate", message_certificate},
+                    {"step", message_step},
+                    {"usage", message_usage},
+                    {"counts", message_counts}};
     struct apache *a = arg;
     const char *cmd = FIELD(message, control_message, cmd);
     int64_t id = FIELD(message, control_message, id);
@@ -530,12 +584,35 @@ static const char *cannot(const struct member *m, enum ability what)
     return NULL;
 }
 
+/* The relay cannot read TLS, and a secure port bypasses it. */
+static bool relays_sessions(const struct member *m)
+{
+    struct conf conf;
+    bool is_read = start_place_read(&m->place, &conf, conf_path(m), NULL) == 0 && conf_take_id(&conf, m->id, NULL) == 0;
+    bool is_plain = is_read && !conf.serves_secure && !conf.port_unification;
+    conf_free(&conf);
+    return is_plain && m->inner_port;
+}
+
+static void send_session_event(void *apache, json_t *event, int64_t at_us)
+{
+    adapter_event_at(((struct apache *)apache)->channel, event, at_us);
+}
+
+static bool is_paused(void *apache)
+{
+    const struct apache *a = apache;
+    return a->host.is_paused(a->host.arg);
+}
+
 static void end(struct member_adapter *member_adapter)
 {
     struct apache *a = (struct apache *)member_adapter;
     fourletter_cancel(a->asking);
     apache_expire_cancel(a->expiry);
     apache_reconfig_cancel(a->reconfig);
+    a->host.tap(a->host.arg, NULL);
+    relayed_sessions_free(a->sessions);
     apache_tail_close(a->log);
     apache_steps_free(a->steps);
     event_free(a->again);
@@ -552,7 +629,10 @@ static struct member_adapter *speak(struct event_base *base, int fd, const struc
     a->again = evtimer_new(base, on_again, a);
     a->waited_us = clock_us();
     a->n_detours = m->n_detours;
-    a->log = apache_tail_open(m->log, m->id);
+    if (relays_sessions(m))
+        a->sessions = relayed_sessions_new(base, m->id, (struct relayed_host){send_session_event, is_paused, a});
+    host->tap(host->arg, a->sessions);
+    a->log = apache_tail_open(m->log, m->id, a->sessions != NULL);
     a->steps = apache_steps_new(base, a->channel, m->id);
     struct conf conf;
     if (start_place_read(&m->place, &conf, conf_path(m), NULL) == 0) a->voters = count_voters(&conf.membership);
@@ -568,6 +648,7 @@ const struct member_kind apache_member = {.title = "Apache ZooKeeper",
                                           .command = command,
                                           .speak = speak,
                                           .cannot = cannot,
+                                          .relays_sessions = relays_sessions,
                                           .last_words = apache_log_reason,
                                           .failed_to_load = apache_log_failed_to_load,
                                           .refused_files = apache_log_refused_files};

@@ -22,6 +22,8 @@ struct apache_tail {
     const char *path;
     off_t offset;    /* of the first line that has not been read */
     int64_t read_us; /* time of the last event, or of the last call if that is later */
+    int64_t accepted_us; /* see apache_tail_take_acceptance() */
+    bool reports_expiries;
     struct apache_events events;
     struct apache_line waiting; /* a line whose exception is on the next one, or LINE_OTHER; without its text */
 };
@@ -44,6 +46,9 @@ static void send_line_event(struct apache_tail *t, struct bufferevent *channel, 
                             struct slice text)
 {
     json_t *event = apache_events_take(&t->events, line);
+    if (line->kind == LINE_EXPIRED && t->reports_expiries)
+        event = EVENT_OBJECT(TRACE_SESSION_EXPIRED, (session, line->session), (timeout, line->number),
+                             (reason, reason_text(REASON_NONE)));
     if (!event) return;
     t->read_us = written_us(t, text);
     adapter_event_at(channel, event, t->read_us);
@@ -58,6 +63,8 @@ static void take_tail_line(struct apache_tail *t, struct bufferevent *channel, s
         send_line_event(t, channel, &t->waiting, text);
         t->waiting.kind = LINE_OTHER;
     }
+
+    if (slice_find(text, "Peer state changed: leading - synchronization")) t->accepted_us = written_us(t, text);
     if (!apache_line_parse(text, &line, &author)) return;
     line.text = SLICE_OF("");
     if (apache_line_awaits_failure(&line))
@@ -75,12 +82,15 @@ static size_t take_tail_lines(struct apache_tail *t, struct bufferevent *channel
     return at == 0 && len == READ_MOST ? len : at;
 }
 
-struct apache_tail *apache_tail_open(const char *path, int id)
+struct apache_tail *apache_tail_open(const char *path, int id, bool reports_expiries)
 {
     struct stat st;
     struct apache_tail *t = xcalloc(1, sizeof *t);
-    *t = (struct apache_tail){
-        .path = path, .offset = stat(path, &st) == 0 ? st.st_size : 0, .read_us = clock_us(), .events.id = id};
+    *t = (struct apache_tail){.path = path,
+                              .offset = stat(path, &st) == 0 ? st.st_size : 0,
+                              .read_us = clock_us(),
+                              .reports_expiries = reports_expiries,
+                              .events.id = id};
     return t;
 }
 
@@ -104,4 +114,11 @@ void apache_tail_read(struct apache_tail *t, struct bufferevent *channel, int vo
         close(fd);
     }
     t->read_us = clock_us();
+}
+
+int64_t apache_tail_take_acceptance(struct apache_tail *t)
+{
+    int64_t accepted_us = t->accepted_us;
+    t->accepted_us = 0;
+    return accepted_us;
 }

@@ -43,33 +43,44 @@ void adapter_event(struct bufferevent *channel, json_t *event)
     adapter_event_at(channel, event, clock_us());
 }
 
-static void say(struct bufferevent *channel, json_t *event, int64_t within_us)
+static void say(struct bufferevent *channel, json_t *event, int64_t at_us, int64_t within_us)
 {
     if (within_us > 0) FIELD_SET(event, any_event, within_us, within_us);
-    adapter_event(channel, event);
+    adapter_event_at(channel, event, at_us);
+}
+
+/* Returns -1 if the epoch is unknown. */
+static int64_t epoch_of(const struct apache_status *s)
+{
+    if (s->zxid < 0) return -1;
+    return s->stored_epoch > s->zxid >> 32 ? s->stored_epoch : s->zxid >> 32;
 }
 
 bool adapter_changes(struct bufferevent *channel, const struct apache_status *now, struct apache_status *told,
-                     int64_t within_us)
+                     struct adapter_evidence evidence)
 {
+    int64_t now_us = clock_us(), within_us = evidence.within_us;
     bool same = told->state && now->serving == told->serving && now->read_only == told->read_only &&
-                strcmp(now->state, told->state) == 0 && now->zxid >> 32 == told->zxid >> 32;
+                strcmp(now->state, told->state) == 0 && epoch_of(now) == epoch_of(told);
     if (same || !now->state) return false;
     bool led = told->state && strcmp(told->state, "leading") == 0, leads = strcmp(now->state, "leading") == 0;
     if (told->serving && !now->serving) {
-        const char *kind = trace_name(led ? TRACE_NOT_SERVING : TRACE_LOST_LEADER);
-        say(channel, OBJECT(TRACE_NOT_SERVING, (fact, kind), (reason, "it stopped serving")), within_us);
+        static const char reason[] = "it stopped serving";
+        int64_t at_us = evidence.stopped_us ? evidence.stopped_us : now_us;
+        if (!led) say(channel, EVENT_OBJECT(TRACE_LOST_LEADER, (reason, reason)), at_us, within_us);
+        if (led || evidence.reports_sessions)
+            say(channel, EVENT_OBJECT(TRACE_NOT_SERVING, (reason, reason)), at_us, within_us);
     }
     if (!told->state || strcmp(now->state, told->state) != 0)
-        say(channel, EVENT_OBJECT(TRACE_STATE, (state, now->state)), within_us);
-    if (now->read_only) say(channel, EVENT_OBJECT(TRACE_READ_ONLY, (zxid, now->zxid)), within_us);
-    if (now->serving && leads && now->zxid >= 0)
-        say(channel, EVENT_OBJECT(TRACE_EPOCH, (epoch, now->zxid >> 32)), within_us);
+        say(channel, EVENT_OBJECT(TRACE_STATE, (state, now->state)), now_us, within_us);
+    if (now->read_only) say(channel, EVENT_OBJECT(TRACE_READ_ONLY, (zxid, now->zxid)), now_us, within_us);
+    if (now->serving && leads && now->zxid >= 0 && evidence.accepted_us)
+        say(channel, EVENT_OBJECT(TRACE_EPOCH, (epoch, epoch_of(now))), evidence.accepted_us, within_us);
     if (now->serving) {
         json_t *serving = EVENT_OBJECT(TRACE_SERVING, (state, now->state));
-        if (now->zxid >= 0) FIELD_SET(serving, TRACE_SERVING, epoch, now->zxid >> 32);
+        if (now->zxid >= 0) FIELD_SET(serving, TRACE_SERVING, epoch, epoch_of(now));
         if (now->zxid >= 0) FIELD_SET(serving, TRACE_SERVING, zxid, now->zxid);
-        say(channel, serving, within_us);
+        say(channel, serving, now_us, within_us);
     }
     *told = *now;
     return true;
@@ -83,7 +94,7 @@ void adapter_status(struct bufferevent *channel, const struct apache_status *now
         const char *key;
         int64_t value;
     } counters[] = {{FIELD_KEY(TRACE_STATUS, zxid), now->zxid},
-                    {FIELD_KEY(TRACE_STATUS, epoch), now->zxid < 0 ? -1 : now->zxid >> 32},
+                    {FIELD_KEY(TRACE_STATUS, epoch), epoch_of(now)},
                     {"znodes", now->znodes},
                     {"connections", now->connections},
                     {"outstanding", now->outstanding},

@@ -19,10 +19,19 @@ void adapter_messages(struct bufferevent *channel, void (*take)(void *arg, const
 void adapter_event(struct bufferevent *channel, json_t *event);
 /* Does the same with another time, by the clock of events. */
 void adapter_event_at(struct bufferevent *channel, json_t *event, int64_t at_us);
-/* Sends events for all differences between *now and *told, then copies *now to *told. within_us: the maximum time
- * between the change and its detection; 0 if that is negligible. Returns false if nothing has changed. */
+
+/* The knowledge about a change that a poll does not provide. Times are by the clock of events. */
+struct adapter_evidence {
+    int64_t within_us;     /* the maximum time between the change and its detection; 0 if that is negligible */
+    int64_t stopped_us;    /* when the server stopped serving; 0 if that is unknown */
+    int64_t accepted_us;   /* when a quorum accepted the epoch of a new leader; 0 omits that event */
+    bool reports_sessions; /* then a learner also reports the end of serving, which ends its connections */
+};
+
+/* Sends events for all differences between *now and *told, then copies *now to *told. Returns false if nothing has
+ * changed. */
 bool adapter_changes(struct bufferevent *channel, const struct apache_status *now, struct apache_status *told,
-                     int64_t within_us);
+                     struct adapter_evidence evidence);
 /* Answers the supervisor's status request with this id. */
 void adapter_status(struct bufferevent *channel, const struct apache_status *now, int64_t id);
 

@@ -31,7 +31,7 @@ struct client_processes client_processes_find(struct client_word word, const str
         return p;
     if (!root) return p;
 
-    /* The records include the processes that have exited, but Apache ZooKeeper writes none. */
+    /* The records include the processes that have exited, but Apache ZooKeeper with TLS has none. */
     usage_each(ancestor, &counts->ancestors)
         if (ancestor->number == root) map_put(&p.descendants, (uint64_t)ancestor->session, (void *)word.value);
 
@@ -94,7 +94,7 @@ void process_index_find(const struct process_index *index, const json_t *service
     for (const struct process_link *link = map_get(&index->descendants, (uint64_t)keeper); link; link = link->next)
         map_put(&pids, (uint64_t)link->id, &pids);
 
-    /* Apache ZooKeeper records no ancestors. */
+    /* Apache ZooKeeper with TLS has no records of ancestors. */
     pid_t *running = NULL;
     bool is_alive = FIELD_HAS(service, status_service, state) && service_state_is_alive(service_state_of(service));
     size_t n = is_alive ? platform_descendants((pid_t)keeper, &running) : 0;

@@ -102,7 +102,8 @@ static void take_state(struct foreign *f, const char *text)
     f->now = s;
     if (f->reach != REACH_ANSWERS || renewed) send_ready(f);
     f->reach = REACH_ANSWERS;
-    if (adapter_changes(f->channel, &f->now, &f->told, within(f))) f->changed_us = clock_us();
+    const struct adapter_evidence evidence = {.within_us = within(f), .accepted_us = clock_us()};
+    if (adapter_changes(f->channel, &f->now, &f->told, evidence)) f->changed_us = clock_us();
     f->answered_us = clock_us();
 }
 

@@ -19,6 +19,8 @@ struct member_adapter {
     void (*end)(struct member_adapter *a); /* frees the adapter */
 };
 
+struct relayed_sessions;
+
 /* Functions of the supervisor that an adapter calls. */
 struct adapter_host {
     bool (*hurried)(void *arg); /* returns true if a change is expected soon; the adapter then polls more often */
@@ -29,6 +31,9 @@ struct adapter_host {
     void (*depose)(void *arg);
     /* Resets the server's connections to the others. Returns the number of those that the supervisor forwards */
     size_t (*links)(void *arg);
+    /* Lets the client relay pass its new connections to this object, which is borrowed; NULL ends that */
+    void (*tap)(void *arg, struct relayed_sessions *sessions);
+    bool (*is_paused)(void *arg);
     void *arg;
 };
 
@@ -48,6 +53,8 @@ struct member_kind {
     /* Returns the reason why the server does not support this, and an alternative; NULL if it is supported. The
      * function is NULL if everything is supported. */
     const char *(*cannot)(const struct member *m, enum ability what);
+    /* Returns true if the adapter of its next process reports all sessions. The function is NULL if it never does. */
+    bool (*relays_sessions)(const struct member *m);
     /* Returns the line of its log that gives the reason of a crash, which the caller frees; NULL if there is none. The
      * function is NULL if another program starts the server. */
     char *(*last_words)(const char *log);

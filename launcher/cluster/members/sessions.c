@@ -108,18 +108,21 @@ static void take_processes(struct sessions *s, size_t first, const struct usage_
     map_free(&existing);
 }
 
-static void read_report(struct sessions *s, struct server_listing *l, const char *dir)
+/* Returns the port of the process if the report is that of a relay; otherwise 0. */
+static uint16_t read_report(struct sessions *s, struct server_listing *l, const char *dir)
 {
-    struct usage_list connections = {0}, processes = {0};
-    struct usage_list *const lists[USAGE_KINDS] = {[USAGE_CONNECTION] = &connections,
-                                                   [USAGE_PROCESS] = &processes,
-                                                   [USAGE_WATCH] = &s->watches,
-                                                   [USAGE_EPHEMERAL] = &s->ephemerals,
-                                                   [USAGE_SESSION] = &s->live};
+    struct usage_list connections = {0}, processes = {0}, ports = {0};
+    struct usage_list *const lists[USAGE_KINDS] = {
+        [USAGE_CONNECTION] = &connections,  [USAGE_PROCESS] = &processes, [USAGE_WATCH] = &s->watches,
+        [USAGE_EPHEMERAL] = &s->ephemerals, [USAGE_SESSION] = &s->live,   [USAGE_INNER_PORT] = &ports};
     char *name = xasprintf("%" PRId64 USAGE_REPORT, l->server->id);
     if (usage_file_read(dir, name, l->server->id, lists) == 0)
         *l = (struct server_listing){l->server, LISTING_COMPLETE, .has_data_watches = true, .has_ephemerals = true};
     free(name);
+
+    uint16_t inner_port = ports.n > 0 ? (uint16_t)ports.items->number : 0;
+    if (inner_port) *l = (struct server_listing){l->server, LISTING_WORDS, .is_of_relay = true};
+    usage_list_free(&ports);
 
     usage_each(item, &connections)
         add_connection(s, (struct connection){.session = item->session,
@@ -134,6 +137,7 @@ static void read_report(struct sessions *s, struct server_listing *l, const char
     take_processes(s, s->n - connections.n, &processes);
     usage_list_free(&processes);
     usage_list_free(&connections);
+    return inner_port;
 }
 
 /* --- four-letter words --- */
@@ -209,15 +213,40 @@ static void send_words(struct event_base *base, struct tls_context *tls, const c
         fourletter_send(base, tls, r->host, port_of(address), words[w], WITHIN_MS, on_answer, &r->text[w]);
 }
 
+/* text: the response, or NULL. */
+static void read_dump(struct sessions *s, struct server_listing *l, const char *text)
+{
+    const char *ephemerals = text ? strstr(text, "ephemeral nodes dump:") : NULL;
+    l->has_ephemerals = ephemerals != NULL;
+    if (ephemerals) read_paths(&s->ephemerals, l, ephemerals);
+    if (ephemerals) read_live(s, l, text, ephemerals);
+}
+
 static void read_replies(struct sessions *s, struct server_listing *l, const struct word_replies *r)
 {
-    const char *ephemerals = r->text[WORD_DUMP] ? strstr(r->text[WORD_DUMP], "ephemeral nodes dump:") : NULL;
     *l = (struct server_listing){l->server, r->text[WORD_CONS] ? LISTING_WORDS : LISTING_FAILED,
-                                 .has_data_watches = r->text[WORD_WCHC] != NULL, .has_ephemerals = ephemerals != NULL};
+                                 .has_data_watches = r->text[WORD_WCHC] != NULL};
     if (r->text[WORD_CONS]) read_connections(s, l, r->text[WORD_CONS]);
     if (r->text[WORD_WCHC]) read_paths(&s->watches, l, r->text[WORD_WCHC]);
-    if (ephemerals) read_paths(&s->ephemerals, l, ephemerals);
-    if (ephemerals) read_live(s, l, r->text[WORD_DUMP], ephemerals);
+    read_dump(s, l, r->text[WORD_DUMP]);
+}
+
+/* Sends `dump` to the processes behind relays. inner_ports: by the index of the listing; 0 if it has no relay. */
+static void read_inner_dumps(struct sessions *s, const uint16_t inner_ports[MEMBERS_MOST])
+{
+    struct event_base *base = event_base_new();
+    char *texts[MEMBERS_MOST] = {0};
+    for (size_t i = 0; i < s->n_listings; i++) {
+        if (inner_ports[i] && server_has_role(s->listings[i].server))
+            fourletter_send(base, NULL, "127.0.0.1", inner_ports[i], "dump", WITHIN_MS, on_answer, &texts[i]);
+    }
+    event_base_dispatch(base);
+    event_base_free(base);
+
+    for (size_t i = 0; i < s->n_listings; i++) {
+        if (inner_ports[i]) read_dump(s, &s->listings[i], texts[i]);
+        free(texts[i]);
+    }
 }
 
 /* --- processes --- */
@@ -276,7 +305,14 @@ static void find_disconnected(struct sessions *s)
     map_free(&connected);
 }
 
-void sessions_read(struct sessions *s, const struct cluster *cluster, const struct cluster_status *status)
+static bool has_report(const json_t *end, const struct server_status *server, bool uses_relays)
+{
+    return numbers_contain(FIELD(end, result_line, reported), server->id) ||
+           (uses_relays && numbers_contain(FIELD(end, relayed_result, relayed), server->id));
+}
+
+static void read_sessions(struct sessions *s, const struct cluster *cluster, const struct cluster_status *status,
+                          bool uses_relays)
 {
     *s = (struct sessions){.n_listings = status->n, .services = status->services, .leader = status->leader};
     json_t *end = status->attached ? NULL : ask_servers(cluster, status, "usage");
@@ -289,22 +325,25 @@ void sessions_read(struct sessions *s, const struct cluster *cluster, const stru
     for (size_t i = 0; i < status->n; i++) {
         const struct server_status *server = &status->servers[i];
         bool serves = server_has_role(server) || server->state == SERVER_READ_ONLY;
-        bool is_reported = numbers_contain(FIELD(end, result_line, reported), server->id);
+        bool is_reported = has_report(end, server, uses_relays);
         if (serves && !is_reported && !is_omitted(cluster, server))
             send_words(base, security_monitor(status->dir), server->client, &replies[i]);
     }
     event_base_dispatch(base);
     event_base_free(base);
 
+    uint16_t inner_ports[MEMBERS_MOST] = {0};
+    bool has_relay = false;
     for (size_t i = 0; i < status->n; i++) {
         const struct server_status *server = &status->servers[i];
         struct server_listing *l = &s->listings[i];
-        bool is_reported = numbers_contain(FIELD(end, result_line, reported), server->id);
+        bool is_reported = has_report(end, server, uses_relays);
         bool may_have_clients = server->state == SERVER_PAUSED || server->state == SERVER_SILENT;
         *l = (struct server_listing){server, .state = may_have_clients ? LISTING_PAUSED : LISTING_EMPTY};
         if (is_reported) {
             l->state = LISTING_FAILED;
-            read_report(s, l, status->dir);
+            inner_ports[i] = read_report(s, l, status->dir);
+            has_relay |= l->is_of_relay;
         } else if (replies[i].host) {
             read_replies(s, l, &replies[i]);
         } else if (server_has_role(server) && is_omitted(cluster, server)) {
@@ -315,11 +354,27 @@ void sessions_read(struct sessions *s, const struct cluster *cluster, const stru
     }
     json_decref(end);
 
+    /* The second request makes the supervisor read the expiry of each session that `dump` has omitted. */
+    if (has_relay) {
+        read_inner_dumps(s, inner_ports);
+        json_decref(ask_servers(cluster, status, "counts"));
+    }
+
     usage_list_merge(&s->watches);
     usage_list_merge(&s->ephemerals);
     usage_list_merge(&s->live);
     find_disconnected(s);
     name_processes(s, status->supervisor);
+}
+
+void sessions_read(struct sessions *s, const struct cluster *cluster, const struct cluster_status *status)
+{
+    read_sessions(s, cluster, status, false);
+}
+
+void sessions_read_with_relays(struct sessions *s, const struct cluster *cluster, const struct cluster_status *status)
+{
+    read_sessions(s, cluster, status, true);
 }
 
 void sessions_free(struct sessions *s)

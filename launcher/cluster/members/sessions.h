@@ -9,6 +9,11 @@
 #include "launcher/cluster/cluster_status.h"
 #include "launcher/cluster/members/usage.h"
 
+/* In the results of the requests `usage` and `counts`, beside the field `reported`. */
+struct relayed_result {
+    json_t *relayed; /* the ids of the servers whose relays have answered */
+};
+
 /* What a server has reported. */
 struct server_listing {
     const struct server_status *server;
@@ -16,11 +21,12 @@ struct server_listing {
         LISTING_EMPTY,  /* it has no clients, because it is down or has no role */
         LISTING_PAUSED, /* it was not asked, but may have clients */
         LISTING_FAILED, /* it has not listed its connections */
-        LISTING_WORDS,  /* it has answered `cons` */
+        LISTING_WORDS,  /* it has answered `cons`, or its relay has listed the connections */
         LISTING_COMPLETE
     } state;
     bool has_data_watches; /* `wchc` lists them together with the persistent ones, and omits child watches */
     bool has_ephemerals;   /* then a leader has listed the live sessions */
+    bool is_of_relay;
 };
 
 /* A connection that has a session. */
@@ -58,6 +64,10 @@ struct sessions {
 /* Asks all running servers, with a timeout of a few seconds. *s borrows the status and must not be moved. The caller
  * calls sessions_free(). */
 void sessions_read(struct sessions *s, const struct cluster *cluster, const struct cluster_status *status);
+/* Does the same, but takes the connections of Apache ZooKeeper from its relay if possible, and sends `dump` to the port
+ * behind the relay. So no fault for clients delays it, and it needs no whitelist. It lists no watches of that server.
+ */
+void sessions_read_with_relays(struct sessions *s, const struct cluster *cluster, const struct cluster_status *status);
 void sessions_free(struct sessions *s);
 
 /* Asks the servers whether the files contain all their requests. Returns one that may have clients and has not

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/xalloc.h"
@@ -105,6 +106,8 @@ static int64_t number_of(const struct usage_record *r)
     case USAGE_CONNECTION:
     case USAGE_MARKS:
     case USAGE_RELEASED:
+    case USAGE_RELAYED:
+    case USAGE_INNER_PORT:
     case USAGE_WITHHELD: return r->number;
     default: return 1;
     }
@@ -150,6 +153,30 @@ void usage_awaited_add(const char *dir, struct usage_record record)
 }
 
 /* --- requests --- */
+
+void usage_mark_uncounted(int server, bool is_relayed)
+{
+    /* An existing file can show a gap of an earlier process, which must remain. */
+    static const char relayed[] = "relayed\n";
+    char *path = xasprintf(USAGE_FOLDER "/%d" USAGE_UNCOUNTED, server);
+    folder_create(USAGE_FOLDER);
+    int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | (is_relayed ? O_EXCL : O_TRUNC), 0600);
+    free(path);
+    if (fd < 0) return;
+
+    ssize_t written = is_relayed ? write(fd, relayed, strlen(relayed)) : 0;
+    (void)written; /* an empty file is the safe result */
+    close(fd);
+}
+
+static bool is_marked_as_relayed(const char *folder, const char *name)
+{
+    struct stat st;
+    char *path = xasprintf("%s/%s", folder, name);
+    bool is_relayed = stat(path, &st) == 0 && st.st_size > 0;
+    free(path);
+    return is_relayed;
+}
 
 /* Returns the number of a mark in the file of a server; 0 if that file is younger than the mark. */
 static int64_t mark_number(const struct usage_list *mark, int64_t server)
@@ -237,7 +264,7 @@ struct usage_list *request_counts_list(struct request_counts *c, enum usage_kind
     struct usage_list *const lists[USAGE_KINDS] = {
         [USAGE_REQUESTS] = &c->requests, [USAGE_PROCESS] = &c->processes, [USAGE_ANCESTOR] = &c->ancestors,
         [USAGE_ACTIVE] = &c->active,     [USAGE_OWN_SESSION] = &c->own,   [USAGE_RELEASED] = &c->released,
-        [USAGE_WITHHELD] = &c->withheld, [USAGE_STATEFUL] = &c->stateful};
+        [USAGE_WITHHELD] = &c->withheld, [USAGE_STATEFUL] = &c->stateful, [USAGE_RELAYED] = &c->relayed};
     return kind < USAGE_KINDS ? lists[kind] : NULL;
 }
 
@@ -263,16 +290,19 @@ static void read_counts(struct request_counts *c, const char *dir, const struct 
     /* The folder is listed, because the requests to a server that was removed still count. */
     char *folder = xasprintf("%s/" USAGE_FOLDER, dir);
     struct folder_list files = folder_list(folder);
-    if (files.error && files.error != ENOENT) usage_list_add(&c->uncounted, (struct usage_item){.server = NO_SERVER});
+    c->lacks_sessions = files.error && files.error != ENOENT;
+    if (c->lacks_sessions) usage_list_add(&c->uncounted, (struct usage_item){.server = NO_SERVER});
     for (size_t i = 0; i < files.n; i++) {
         char *suffix;
         int64_t server = strtoll(files.names[i], &suffix, 10);
         int error = 0;
-        if (strcmp(suffix, USAGE_COUNTS) == 0 || strcmp(suffix, USAGE_OWN) == 0)
+        if (strcmp(suffix, USAGE_COUNTS) == 0 || strcmp(suffix, USAGE_OWN) == 0 || strcmp(suffix, USAGE_OF_RELAY) == 0)
             error = mark ? read_after_mark(dir, files.names[i], NO_SERVER, mark_number(mark, server), lists)
                          : read_clients(dir, files.names[i], server, tail, lists);
-        if (error || strcmp(suffix, USAGE_UNCOUNTED) == 0)
-            usage_list_add(&c->uncounted, (struct usage_item){.server = server});
+        if (!error && strcmp(suffix, USAGE_UNCOUNTED) != 0) continue;
+
+        usage_list_add(&c->uncounted, (struct usage_item){.server = server});
+        c->lacks_sessions |= error || !is_marked_as_relayed(folder, files.names[i]);
     }
     folder_list_free(&files);
     free(folder);
@@ -354,6 +384,7 @@ void request_counts_free(struct request_counts *c)
     usage_list_free(&c->withheld);
     usage_list_free(&c->released);
     usage_list_free(&c->stateful);
+    usage_list_free(&c->relayed);
     usage_list_free(&c->uncounted);
 }
 

@@ -56,8 +56,14 @@ struct request_counts {
     struct usage_list withheld;  /* merged; the sessions that have not been sent to their clients */
     struct usage_list released;  /* merged; see USAGE_RELEASED */
     struct usage_list stateful;  /* merged; see USAGE_STATEFUL */
+    struct usage_list relayed;   /* see USAGE_RELAYED */
     struct usage_list uncounted; /* an item for each server that may have received further requests */
+    bool lacks_sessions;         /* such a server may have had sessions without events or records */
 };
+
+/* Records that a server does not count requests. is_relayed: a relay reports its sessions. The working folder must be
+ * that of the cluster. */
+void usage_mark_uncounted(int server, bool is_relayed);
 
 /* Reads the counts of the cluster in this folder. The caller calls request_counts_free(). */
 void request_counts_read(struct request_counts *c, const char *dir);

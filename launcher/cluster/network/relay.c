@@ -20,6 +20,7 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/network/dial.h"
 #include "launcher/cluster/network/relayed_client.h"
+#include "launcher/cluster/network/relayed_sessions.h"
 #include "launcher/system/text.h"
 #include "os/clock.h"
 #include "os/names/names.h"
@@ -49,6 +50,8 @@ struct relay {
     struct evconnlistener *listeners[ADDRESSES_MAX];
     struct list pairs;
     uint32_t n_accepted; /* connections since the start */
+    /* RELAY_CLIENT: reports the sessions of the running process; or NULL */
+    struct relayed_sessions *sessions;
 };
 
 /* One direction of a connection. */
@@ -73,6 +76,7 @@ struct pair {
     int tries;
     bool introduced;              /* RELAY_ELECTION: the first message of `near` has been processed */
     struct relayed_client client; /* RELAY_CLIENT */
+    struct session_tap tap;       /* RELAY_CLIENT */
 };
 
 /* --- one direction --- */
@@ -167,8 +171,29 @@ static size_t flow_limit(struct flow *f, struct evbuffer *in, int64_t limit)
 static bool flow_admits(struct flow *f, struct evbuffer *in)
 {
     struct pair *p = f->of;
-    if (f == &p->back) relayed_client_receives(&p->client, in);
-    return f == &p->back || relayed_client_requests(&p->client, in, p->of->of->links, p->of->to);
+    if (f == &p->there) return relayed_client_requests(&p->client, in, p->of->of->links, p->of->to);
+    relayed_client_receives(&p->client, in);
+    return !p->tap.is_held || f->ended;
+}
+
+/* Passes all bytes of a buffer to the tap of a client's connection. */
+static void flow_tap(struct flow *f, struct evbuffer *in)
+{
+    enum { PARTS = 8 };
+    if (f->of->of->kind != RELAY_CLIENT) return;
+
+    struct evbuffer_iovec few[PARTS], *parts = few;
+    int n = evbuffer_peek(in, -1, NULL, NULL, 0);
+    if (n > PARTS) parts = xcalloc((size_t)n, sizeof *parts);
+    evbuffer_peek(in, -1, NULL, parts, n);
+    for (int i = 0; i < n; i++) {
+        const struct slice bytes = slice_of(parts[i].iov_base, parts[i].iov_len);
+        if (f == &f->of->there)
+            session_tap_take_requests(&f->of->tap, bytes);
+        else
+            session_tap_take_replies(&f->of->tap, bytes);
+    }
+    if (parts != few) free(parts);
 }
 
 static void flow_take(struct flow *f)
@@ -185,8 +210,11 @@ static void flow_take(struct flow *f)
     if (len == 0) return;
     if (delay == 0 && !(pace && (pace->pace.rate || pace->pace.slice || pace->limit)) &&
         delay_next(&f->delay) == INT64_MAX) {
+        flow_tap(f, in);
         evbuffer_add_buffer(out, in);
     } else {
+        /* The tap gets a delayed reply at its delivery, because the client can give up before that. */
+        if (f == &f->of->there) flow_tap(f, in);
         struct bytes b = {0};
         evbuffer_remove(in, bytes_room(&b, len), len);
         bytes_grew(&b, len);
@@ -221,6 +249,7 @@ static void flow_free(struct flow *f)
 static void pair_free(struct pair *p)
 {
     list_remove(&p->link);
+    session_tap_free(&p->tap);
     flow_free(&p->there);
     flow_free(&p->back);
     event_free(p->again);
@@ -233,10 +262,14 @@ static void pair_free(struct pair *p)
  * still waits for the response. So only that direction is closed. */
 static void flow_over(struct flow *f)
 {
-    if (f->of->of->kind == RELAY_CLIENT && f == &f->of->there)
+    if (f->of->of->kind == RELAY_CLIENT && f == &f->of->there) {
         shutdown(bufferevent_getfd(*f->sink), SHUT_WR);
-    else
-        pair_free(f->of);
+        return;
+    }
+
+    /* This has an effect only if the limit of `slow-clients` has ended the connection. */
+    session_tap_take_client_end(&f->of->tap, REASON_RESET);
+    pair_free(f->of);
 }
 
 static void on_arrival(evutil_socket_t fd, short what, void *arg)
@@ -246,6 +279,7 @@ static void on_arrival(evutil_socket_t fd, short what, void *arg)
     struct flow *f = arg;
     struct bytes due = {0};
     delay_take(&f->delay, clock_us(), &due);
+    if (due.len && f == &f->of->back) session_tap_take_replies(&f->of->tap, bytes_slice(&due));
     if (due.len) evbuffer_add(bufferevent_get_output(*f->sink), due.data, due.len);
     bytes_free(&due);
     flow_await(f);
@@ -316,8 +350,9 @@ static void on_far_event(struct bufferevent *b, short what, void *arg)
         event_add(p->again, &soon);
     } else if (p->tries >= 0) {
         pair_free(p);
-    } else if (flow_end(&p->back)) {
-        flow_over(&p->back);
+    } else {
+        session_tap_take_server_end(&p->tap);
+        if (flow_end(&p->back)) flow_over(&p->back);
     }
 }
 
@@ -368,6 +403,7 @@ static void on_near_event(struct bufferevent *b, short what, void *arg)
 {
     (void)b;
     struct pair *p = arg;
+    session_tap_take_client_end(&p->tap, what & BEV_EVENT_ERROR ? REASON_RESET : REASON_CLOSED);
     if (p->tries >= 0 || what & BEV_EVENT_ERROR)
         pair_free(p);
     else if (flow_end(&p->there))
@@ -379,6 +415,7 @@ static void pair_reset(struct pair *p)
 {
     const struct linger at_once = {.l_onoff = 1};
     struct bufferevent *ends[] = {p->near, p->far};
+    session_tap_take_client_end(&p->tap, REASON_RESET);
     for (size_t i = 0; i < 2; i++)
         if (ends[i]) setsockopt(bufferevent_getfd(ends[i]), SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
     pair_free(p);
@@ -396,6 +433,11 @@ static void on_near_bytes(struct bufferevent *b, void *arg)
         pair_apply(p);
 }
 
+static void release_replies(void *pair)
+{
+    flow_apply(&((struct pair *)pair)->back);
+}
+
 static void on_accept(struct evconnlistener *l, evutil_socket_t fd, struct sockaddr *a, int len, void *arg)
 {
     (void)l;
@@ -407,6 +449,7 @@ static void on_accept(struct evconnlistener *l, evutil_socket_t fd, struct socka
     p->number = y->n_accepted++;
     dial_no_delay(fd);
     if (y->kind == RELAY_CLIENT) client_identity_take_socket(&p->client.identity, fd);
+    if (y->sessions) session_tap_begin(&p->tap, y->sessions, fd, release_replies, p);
     p->near = bufferevent_socket_new(y->of->base, fd, BEV_OPT_CLOSE_ON_FREE);
     bufferevent_setcb(p->near, on_near_bytes, on_room, on_near_event, p);
     p->again = evtimer_new(y->of->base, on_again, p);
@@ -609,6 +652,12 @@ void relays_watch(struct relays *r, size_t to, bool there)
         y->attended = there;
         clients_apply(y);
     }
+}
+
+void relays_tap(struct relays *r, size_t to, struct relayed_sessions *sessions)
+{
+    for (struct relay *y = r->first; y; y = y->next)
+        if (y->kind == RELAY_CLIENT && y->to == to) y->sessions = sessions;
 }
 
 size_t relays_clients(struct relays *r, size_t to, int64_t share, bool drop)

@@ -46,6 +46,9 @@ void relays_start(struct relays *r, struct event_base *base, const struct links 
 void relays_apply(struct relays *r);
 /* Reports that a server has started or exited; its client relay opens or closes. */
 void relays_watch(struct relays *r, size_t to, bool there);
+/* Passes the later client connections of a server to `sessions`, which is borrowed. NULL ends that. */
+struct relayed_sessions;
+void relays_tap(struct relays *r, size_t to, struct relayed_sessions *sessions);
 /* Returns the number of client connections of a server in this share, in percent (base/share.h). drop: resets them. */
 size_t relays_clients(struct relays *r, size_t to, int64_t share, bool drop);
 /* Calls fn for the client of each connection to a server. If fn returns true, the connection is reset. */

@@ -11,7 +11,7 @@
  * 6. An expiry is a proposal, which a leader without a quorum cannot commit. A later connection cancels it, unless a
  *    server then refuses the session. A close is final.
  * 7. A session belongs to a service if its process is a start of that service, or descends from a start or its keeper.
- *    Only zkserver records processes, and `reset` deletes these records. The verdict restores those of services
+ *    zkserver and the relays record processes, and `reset` deletes them. The verdict restores those of services
  *    (testing/clients/kept_evidence.h). */
 #ifndef LAUNCHER_SESSION_HISTORY_H
 #define LAUNCHER_SESSION_HISTORY_H

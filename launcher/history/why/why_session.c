@@ -71,8 +71,8 @@ static struct life life_of(const struct why_scene *s, const struct session_trail
     if (gone < l.end && !trail->last.has_socket_end && trace_at(s, gone)->run == trace_at(s, l.attached)->run)
         l.cut = gone;
 
-    /* Apache ZooKeeper reports no reconnect, so the client may have moved to such a server. */
-    if (l.end == NO_EVENT && s->counts && s->counts->uncounted.n > 0) l.cut = NO_EVENT;
+    /* Apache ZooKeeper with TLS reports no reconnect, so the client may have moved to such a server. */
+    if (l.end == NO_EVENT && s->counts && s->counts->lacks_sessions) l.cut = NO_EVENT;
 
     l.name = xasprintf("session 0x%" PRIx64 "%s%s", (uint64_t)l.id, trail->service ? " of service " : "",
                        trail->service ? trail->service : "");

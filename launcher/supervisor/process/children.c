@@ -64,6 +64,17 @@ static size_t reset_links(void *server)
     return server_reset_links(server);
 }
 
+static void tap_clients(void *server, struct relayed_sessions *sessions)
+{
+    const struct server *v = server;
+    relays_tap(&v->of->relays, (size_t)(v - v->of->servers), sessions);
+}
+
+static bool is_paused(void *server)
+{
+    return ((const struct server *)server)->state == SERVER_PAUSED;
+}
+
 void server_fail_spawn(struct server *v, char *why)
 {
     fprintf(stderr, "zoo%d cannot start: %s\n", v->member->id, why);
@@ -74,7 +85,7 @@ void server_fail_spawn(struct server *v, char *why)
 
 void server_spawn(struct server *v)
 {
-    const struct adapter_host host = {hurried, reach_clients, depose, reset_links, v};
+    const struct adapter_host host = {hurried, reach_clients, depose, reset_links, tap_clients, is_paused, v};
     struct supervisor *s = v->of;
     const struct member_kind *kind = member_kind(v->member->engine);
     int pair[2] = {-1, -1};

@@ -193,7 +193,7 @@ static void save_records(struct supervisor *s)
     }
 
     struct map known = {0};
-    bool has_unknown = counts.uncounted.n > 0;
+    bool has_unknown = counts.lacks_sessions;
     usage_each(process, &counts.processes) map_put(&known, (uint64_t)process->session, &known);
     usage_each(item, &counts.requests) has_unknown |= !map_get(&known, (uint64_t)item->session);
     services_each(service, s) service->sessions.has_unknown |= has_unknown;

@@ -53,9 +53,28 @@ static bool has_client(const struct away_clients *away, const struct session_tra
     return !trail->is_withheld && (!has_left_at_once || trail->process);
 }
 
-static bool has_ended(const struct away_clients *away, const struct session_trail *trail)
+static uint64_t relayed_key(int64_t session, int64_t connected_us)
 {
-    if (!sessions_of_leader(&away->sessions)) return trail->expired_us || is_deleted(away, trail);
+    return hash_u64((uint64_t)session) ^ (uint64_t)connected_us;
+}
+
+/* Returns true if the last connection of the session has passed the relay of Apache ZooKeeper. */
+static bool is_relayed(const struct away_clients *away, const struct session_trail *trail)
+{
+    return map_get(&away->relayed, relayed_key(trail->session, trail->last.connected_us)) != NULL;
+}
+
+/* connection: NULL if no server lists one. */
+static bool has_ended(const struct away_clients *away, const struct session_trail *trail,
+                      const struct connection *connection)
+{
+    /* The leader's `dump` omits the local sessions of other servers. A relay does not detect the end of a connection
+     * that a fault has cut, so a reported end has priority. */
+    bool is_refused_by_apache = trail->refused_us && is_relayed(away, trail);
+    if (connection && connection->at->is_of_relay && !trail->expired_us && !trail->refused_us) return false;
+
+    if (!sessions_of_leader(&away->sessions))
+        return trail->expired_us || is_refused_by_apache || is_deleted(away, trail);
     return !sessions_have_live(&away->sessions, trail->session);
 }
 
@@ -88,7 +107,7 @@ static struct client_session session_of(const struct away_search *s, const struc
     /* A server in read-only mode has sessions that the leader does not list. */
     bool is_read_only = connection && connection->at->server->state == SERVER_READ_ONLY;
     client->lost_us = trail->last.disconnected_us;
-    if (!is_read_only && has_ended(s->away, trail)) {
+    if (!is_read_only && has_ended(s->away, trail, connection)) {
         client->state = AWAY_ENDED;
         if (session_has_expired_first(trail)) client->lost_us = trail->expired_us;
     } else if (connection && works(&s->away->status, connection->at->server, key_of(client))) {
@@ -98,9 +117,10 @@ static struct client_session session_of(const struct away_search *s, const struc
         client->state = AWAY_RECONNECTED; /* after its server has written the list */
     }
 
-    /* The server reports a close only if the client has waited for the reply. `reset` also ends a session without
-     * an event. */
-    bool has_ended_quietly = client->state == AWAY_ENDED && !trail->expired_us && !is_deleted(s->away, trail);
+    /* zkserver reports a close only if the client has waited for the reply, whereas a relay reports each one. `reset`
+     * also ends a session without an event. */
+    bool has_ended_quietly =
+        client->state == AWAY_ENDED && !trail->expired_us && !is_deleted(s->away, trail) && !is_relayed(s->away, trail);
     bool has_server_stop = trail->last.disconnected_us && !trail->last.has_socket_end;
     one.is_closed = trail->closed_us || (has_ended_quietly && !has_server_stop);
     return one;
@@ -243,6 +263,9 @@ static void index_evidence(struct away_clients *away)
         if (server == NO_SERVER || server == c->at->server->id) map_put(&away->connections, (uint64_t)c->session, c);
     }
 
+    map_free(&away->relayed);
+    usage_each(item, &away->counts.relayed) map_put(&away->relayed, relayed_key(item->session, item->number), away);
+
     /* The event log may have deleted all events of an old session. */
     usage_each(item, &away->sessions.disconnected) session_history_get(&away->trails, item->session);
 
@@ -297,9 +320,9 @@ static bool read_evidence(struct away_clients *away, struct cluster_handle *ense
     if (*why) return false;
 
     /* The servers answer after their earlier events, so the trails are at least as new as the lists. */
-    sessions_read(&away->sessions, &ensemble->cluster, &away->status);
+    sessions_read_with_relays(&away->sessions, &ensemble->cluster, &away->status);
     request_counts_read_clients(&away->counts, away->status.dir);
-    if (away->counts.uncounted.n > 0)
+    if (away->counts.lacks_sessions)
         *why = xstrdup("a server has run Apache ZooKeeper, which does not report lost connections, or could not write "
                        "to " USAGE_FOLDER);
     else if (!away->sessions.origin_us)
@@ -397,6 +420,7 @@ void away_clients_free(struct away_clients *away)
 {
     clear_result(away);
     map_free(&away->connections);
+    map_free(&away->relayed);
     process_index_free(&away->processes);
     session_history_free(&away->trails);
     events_log_free(&away->log);

@@ -69,6 +69,7 @@ struct away_clients {
 
     /* Derived from the evidence. */
     struct map connections; /* session -> its last connection, if a server lists it */
+    struct map relayed;     /* the keys identify the connections that a relay has reported */
     struct process_index processes;
 };
 

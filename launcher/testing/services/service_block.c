@@ -19,7 +19,7 @@ enum { SESSIONS_LISTED = 6 };
 
 struct block_session {
     int64_t id;
-    const struct session_trail *trail;   /* NULL if no event reports it, as with Apache ZooKeeper */
+    const struct session_trail *trail;   /* NULL if no event reports it */
     const struct connection *connection; /* NULL unless a server lists it */
 };
 
@@ -176,14 +176,14 @@ void service_block_put(struct bytes *b, const json_t *service, const struct away
     bytes_u8(b, '\n');
 }
 
-/* Reads the evidence, which is incomplete with Apache ZooKeeper. That program lists its sessions at its client port, so
- * it is not asked while a fault blocks that port. */
+/* Reads the evidence, which is incomplete if Apache ZooKeeper has TLS. It then lists its sessions at its client port,
+ * so it is not asked while a fault blocks that port. */
 static void read_evidence(struct away_clients *e, struct cluster_handle *ensemble)
 {
     *e = (struct away_clients){.end = cluster_handle_status(ensemble), .at_us = clock_us()};
     e->status = cluster_status_in(e->end);
     request_counts_read_clients(&e->counts, ensemble->cluster.dir);
-    if (e->counts.uncounted.n > 0) {
+    if (e->counts.lacks_sessions) {
         for (struct server_status *server = e->status.servers; server < e->status.servers + e->status.n; server++) {
             if (!client_is_blocked_at(server, (struct client_key){.session = -1, .is_strict = true})) continue;
             server->state = SERVER_SILENT;

@@ -99,7 +99,7 @@ void service_evidence_read(struct service_evidence *e, struct cluster_handle *en
     char *why = NULL;
     away_clients_read_for_services(away, ensemble, &why);
 
-    bool has_other_servers = away->counts.uncounted.n > 0 || away->status.voters > (int64_t)away->status.n;
+    bool has_other_servers = away->counts.lacks_sessions || away->status.voters > (int64_t)away->status.n;
     if (has_other_servers) {
         free(why);
         why = NULL;

@@ -152,7 +152,7 @@ static bool judge_one(struct judging *j, size_t at, struct service_evidence *e, 
 
     if (is_final && !facts.knows_processes && !e->problem)
         j->results.note = "only the statuses and signals of services were checked. The processes of sessions are "
-                          "unknown, as with Apache ZooKeeper, gVisor or macOS";
+                          "unknown, as with gVisor, macOS, or Apache ZooKeeper with TLS";
     free((void *)facts.sessions);
     return is_final;
 }

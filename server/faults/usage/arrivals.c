@@ -10,16 +10,11 @@
 #include "faults/usage/search_thread.h"
 #include "net/conn.h"
 #include "os/clock.h"
+#include "os/process/owner_records.h"
 #include "os/process/platform.h"
 #include "wire/client_records.h"
 
-enum {
-    /* A reply is held for at most this fraction of the session timeout. Clients divide that timeout by the number of
-     * servers to limit one attempt, so this suits up to nine servers. */
-    HOLD_PARTS = 10,
-    CONNECT_RESPONSE_BYTES = 40,
-    ANCESTORS_MOST = 16 /* for each process; a build tool and its scripts need about six */
-};
+enum { CONNECT_RESPONSE_BYTES = 40 };
 
 struct arrival {
     struct list link; /* first, so that a pointer to it converts to the struct */
@@ -88,28 +83,9 @@ static void record_own(struct count_file *counts, int64_t session)
     if (fd >= 0) close(fd);
 }
 
-static void record_process(struct count_file *counts, int64_t session, const struct socket_owner *owner)
+static void append_record(void *counts, struct usage_record record, struct slice text)
 {
-    struct usage_record record = {USAGE_PROCESS, .session = session, .number = owner->pid};
-    count_file_append(counts, record, slice_str(owner->name));
-    record.number = owner->inner_pid;
-    if (owner->inner_pid != owner->pid) count_file_append(counts, record, slice_str(owner->name));
-}
-
-/* A test may know only the pid of the script that has started a client, and select it after both have exited. */
-static void record_ancestors(struct arrivals *all, pid_t pid)
-{
-    struct socket_owner process;
-    pid_t parent = 0;
-    if (pid == all->last_pid || !socket_owner_describe(pid, &process, &parent)) return;
-    all->last_pid = pid;
-
-    for (int n = 0; n < ANCESTORS_MOST && parent > 1 && socket_owner_describe(parent, &process, &parent); n++) {
-        struct usage_record record = {USAGE_ANCESTOR, .session = pid, .number = process.pid};
-        count_file_append(all->counts, record, SLICE_OF(""));
-        record.number = process.inner_pid;
-        if (process.inner_pid != process.pid) count_file_append(all->counts, record, SLICE_OF(""));
-    }
+    count_file_append(counts, record, text);
 }
 
 /* Records the client when its session is open and its search has ended. conn can be NULL. */
@@ -127,11 +103,7 @@ static void record_client(struct arrivals *all, struct arrival *a, const struct 
 
     a->is_recorded = true;
     if (a->kind == ARRIVAL_OWN) record_own(all->counts, a->session);
-    if (a->job.query.owner.pid) {
-        /* In this order, a reader that finds the process also finds its ancestors. */
-        record_ancestors(all, a->job.query.owner.pid);
-        record_process(all->counts, a->session, &a->job.query.owner);
-    }
+    owner_records_add(a->session, &a->job.query.owner, &all->last_pid, append_record, all->counts);
     if (conn) link_at(all, a->id)->owner = a->job.query.owner;
 }
 
@@ -226,7 +198,7 @@ void arrivals_take_connect(struct arrivals *all, struct net *net, int64_t id, st
     /* Until the reply, the client applies the timeout that it has requested. */
     bool wants_less = connect.timeout > 0 && connect.timeout < client.timeout_ms;
     int64_t timeout_ms = wants_less ? connect.timeout : client.timeout_ms;
-    a->held_until_us = clock_us() + (timeout_ms * 1000 / HOLD_PARTS);
+    a->held_until_us = clock_us() + (timeout_ms * 1000 / OWNER_HOLD_PARTS);
     conn->is_held = true;
 }
 

@@ -143,19 +143,6 @@ static int32_t op_of(struct usage *u, struct slice frame)
     return u->ops[opcode];
 }
 
-/* Returns true if a request creates an ephemeral znode or sets a watch. Curator watches /zookeeper/config in each
- * session, so that subtree shows nothing about a service. */
-static bool makes_stateful(int32_t op, struct slice frame)
-{
-    /* Decoding each request would double the cost. The flag for a watch and the mode of a create are its last byte. */
-    if (frame.p[frame.len - 1] == 0 && op != OP_ADD_WATCH) return false;
-
-    struct request_part part;
-    for (struct request_parts parts = request_parts(frame); request_part_next(&parts, &part);)
-        if ((part.is_ephemeral || part.watches) && !path_is_within(part.path, SLICE_OF("/zookeeper"))) return true;
-    return false;
-}
-
 static void count_result(struct usage *u, struct usage_link *link, const struct unanswered *request, int32_t error)
 {
     bool has_succeeded = count_file_add_result(request->record, error);
@@ -194,7 +181,7 @@ static void count_request(struct usage *u, struct usage_link *link, int32_t op, 
 {
     const struct unanswered request = {(int32_t)be32_get(frame.p), (int32_t)be32_get(frame.p + 4),
                                        count_file_add_request(&u->counts, link->session, op, frame),
-                                       !link->is_stateful && makes_stateful(op, frame)};
+                                       !link->is_stateful && request_makes_stateful(op, frame)};
     if (!request.record) return;
 
     if (early.exists)

@@ -13,6 +13,7 @@ import launcher_case
 import needs
 import wire
 from ensemble import program, wait_for
+from on_apache import OnApache
 
 REGISTERED = ("always", "znode", "/a", "since:m")
 CONDITIONS = (REGISTERED, ("expirations", "0"), ("writes-without-lock", "/a", "lock:/a", "since:m", "0"))
@@ -224,6 +225,10 @@ class WaitClients(Case):
         attached = self.cluster("attached")
         self.ok(attached, "attach", self.status(self.at)["connect"])
         self.assertEqual(self.pc(attached, "wait", "clients")[0], 1)
+
+
+class WaitClientsOnApache(OnApache, WaitClients, without=("test_earlier_tests_do_not_count",)):
+    """`reset` needs zkserver."""
 
 
 class Verdicts(Case):

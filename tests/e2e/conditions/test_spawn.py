@@ -12,6 +12,7 @@ import launcher_case
 import needs
 import recorded
 from ensemble import program, wait_for
+from on_apache import OnApache
 from service_case import IDLE, Case, behind_pipe, is_running, sample
 
 SEND = """
@@ -262,6 +263,10 @@ class Exits(Case):
         self.fails(1, "wait services")
 
 
+class ExitsOnApache(OnApache, Exits, without=("test_a_crash_soon_after_a_reset",)):
+    """`reset` needs zkserver."""
+
+
 @needs.SOCK_DIAG.required
 class Sessions(Case):
     servers = 3
@@ -328,6 +333,10 @@ class Sessions(Case):
         self.do("wait services service:a")
         self.do("assert znode /a")
         self.fails(5, "wait services service:b --timeout 200ms")
+
+
+class SessionsOnApache(OnApache, Sessions, without=("test_a_fault_that_only_the_client_detects_also_blocks_it",)):
+    """The relay cannot read TLS."""
 
 
 class Ends(Case):
@@ -415,12 +424,12 @@ class Run(launcher_case.Case):
         wait_for("the end of the service", lambda: not is_running(service["pid"]) and not is_running(service["keeper"]))
 
     @harness.peers
-    def test_with_apache_only_statuses_count(self):
+    def test_a_late_crash_fails_with_apache(self):
         self.need_apache()
         script = f"""
             pseudo-cluster spawn a -- {shlex.join(sample('a', 'late'))}
             pseudo-cluster wait services >&2
             pseudo-cluster drop-clients all"""
         status, _, err = self.pc(None, "run", "-q", "-n", "1", "--engine", "apache", "--", "sh", "-ec", script)
-        self.assertEqual((status, err.count("note: "), "warning" in err), (1, 1, False), err)
+        self.assertEqual((status, "statuses" in err, "warning" in err), (1, not needs.SOCK_DIAG.present, False), err)
         self.assertIn(recorded.crash_of("a"), err)

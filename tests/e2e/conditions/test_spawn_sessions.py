@@ -14,6 +14,7 @@ import needs
 import recorded
 import wire
 from ensemble import program, wait_for
+from on_apache import OnApache
 from service_case import IDLE, Case, sample
 
 RESET_RESTARTS = """
@@ -110,6 +111,11 @@ class Returns(Case):
         self.fails(5, "wait services --timeout 500ms")
 
 
+class ReturnsOnApache(OnApache, Returns, without=("test_abandoned_sessions_need_no_successor_of_their_own",
+                                                  "test_the_new_session_of_one_worker_does_not_hide_the_exit_of_another")):
+    """`expirations` and `expire service:NAME` need zkserver."""
+
+
 @needs.SOCK_DIAG.required
 class HiddenLosses(Case):
     """A paused server, or one that blocks a client, does not detect that this client has left."""
@@ -172,6 +178,10 @@ class HiddenLosses(Case):
         self.assert_not_replaced([f"pause {self.first}"], [f"kill {self.first}"], where="process")
 
 
+class HiddenLossesOnApache(OnApache, HiddenLosses):
+    pass
+
+
 @needs.SOCK_DIAG.required
 class Ends(Case):
     servers = 3
@@ -232,7 +242,7 @@ class Ends(Case):
         self.need_apache()
         self.at = self.cluster("unlisted")
         self.do("up 1 --engine apache --set 4lw.commands.whitelist=srvr")
-        err = self.fails(5, "spawn a --timeout 2s --", *sample("a"))
+        err = self.fails(5, "spawn a --timeout 2s --", *IDLE)
         self.assertEqual(("4lw.commands.whitelist" in err, recorded.service_text("no session") in err), (True, False), err)
         self.spawn("b", sample("b"), "--ready", "znode /b")
 

@@ -9,6 +9,7 @@ import harness
 import needs
 import wire
 from ensemble import wait_for
+from on_apache import OnApache
 from service_case import IDLE, Case, is_running, sample
 
 # usage: MAIN PROBE. Each is the work of a session. The service never replaces its main session, and then opens a brief one every 100 ms.
@@ -86,6 +87,10 @@ class Probes(Scripted):
         self.assert_green()
 
 
+class ProbesOnApache(OnApache, Probes):
+    pass
+
+
 class EarlierProcesses(Scripted):
     def assert_ready_rejects_the_znode(self, verb: str) -> None:
         """--ready is checked only after the new process has connected. If a busy machine needs longer for that, the limit grows."""
@@ -148,6 +153,10 @@ class EarlierProcesses(Scripted):
         self.await_state("a", "crashed")
         events = [event for incident in self.objects(self.at, "timeline") for event in incident["facts"]]
         self.assertFalse([event for event in events if event.get("uncounted")])
+
+
+class EarlierProcessesOnApache(OnApache, EarlierProcesses):
+    pass
 
 
 @needs.SOCK_DIAG.required

@@ -20,6 +20,7 @@
 #include "launcher/cluster/engine.h"
 #include "launcher/cluster/network/detour.h"
 #include "launcher/cluster/network/relay.h"
+#include "launcher/cluster/network/relayed_sessions.h"
 #include "launcher/system/text.h"
 #include "os/clock.h"
 #include "os/files/folder.h"
@@ -668,6 +669,38 @@ TEST(a_client_that_has_said_all_still_hears_the_answer)
     while (evbuffer_get_length(bufferevent_get_output(client)) > 0) event_base_loop(base, EVLOOP_ONCE);
     ck_assert_int_eq(shutdown(bufferevent_getfd(client), SHUT_WR), 0);
     ck_heard("ruok");
+}
+
+static void refuse_event([[maybe_unused]] void *arg, [[maybe_unused]] json_t *event, [[maybe_unused]] int64_t at_us)
+{
+    ck_abort_msg("the relay has reported a session");
+}
+
+TEST(bytes_of_another_protocol_pass_the_tap_unchanged)
+{
+    /* A word, a record of TLS, a frame that is too short for a connect request, and a negative length. */
+    const struct slice starts[] = {SLICE_OF("ruok"), SLICE_OF("\x16\3\1\0\5"), SLICE_OF("\0\0\0\2ab"),
+                                   SLICE_OF("\xff\xff\xff\xff")};
+    struct relayed_sessions *sessions = relayed_sessions_new(base, 1, (struct relayed_host){.send = refuse_event});
+    uint16_t port = open_to_clients();
+    relays_tap(&relays, 1, sessions);
+    relays_watch(&relays, 1, true);
+
+    for (size_t i = 0; i < sizeof starts / sizeof *starts; i++) {
+        uint8_t sent[20000];
+        for (size_t at = 0; at < sizeof sent; at++) sent[at] = (uint8_t)(at % 251);
+        memcpy(sent, starts[i].p, (size_t)starts[i].len);
+
+        come_in(port);
+        bufferevent_write(client, sent, sizeof sent);
+        await(sizeof sent);
+        ck_assert_uint_eq(evbuffer_get_length(heard), sizeof sent);
+        ck_assert_mem_eq(evbuffer_pullup(heard, -1), sent, sizeof sent);
+        evbuffer_drain(heard, sizeof sent);
+        bufferevent_free(served);
+        served = NULL;
+    }
+    relayed_sessions_free(sessions);
 }
 
 UNIT("launcher engine")
