@@ -13,7 +13,7 @@
 #include "os/files/file.h"
 #include "os/files/text.h"
 
-#define LIST_PATH SECURITY_FOLDER "/pseudo-cluster-files.json"
+#define LIST_PATH SECURITY_FOLDER "/" WRITTEN_FILES_LIST
 constexpr int LIST_FORMAT = 1;
 constexpr size_t CONTENT_MOST = 1 << 20; /* bytes; the launcher writes no larger file there */
 

@@ -8,6 +8,8 @@
 
 #include "base/bytes.h"
 
+#define WRITTEN_FILES_LIST "pseudo-cluster-files.json"
+
 /* Lists a file that the caller has just written, such as "zoo1.pem". It ignores a failure, whose only result is that
  * `up` can refuse to replace the file. */
 void written_files_add(const char *name, struct slice content);

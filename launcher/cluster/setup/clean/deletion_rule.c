@@ -9,6 +9,7 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/security/foreign_files.h"
+#include "launcher/cluster/security/written_files.h"
 #include "launcher/cluster/setup/clean/clean_private.h"
 #include "launcher/system/inside.h"
 #include "store/dir.h"
@@ -136,6 +137,7 @@ static const struct {
     {"saves/*", "save.json snapshot.#.db snapshot.#.db.tmp"},
 
     {"security", AUTHORITY_FILES " " CERTIFICATE_FILES " " SASL_FILES " " KERBEROS_FILES " kdc/"},
+    {"security", WRITTEN_FILES_LIST},
     {"security/kdc", "kdc.conf setup.log stash acl principal principal.ok principal.kadm5 principal.kadm5.lock"},
 };
 
