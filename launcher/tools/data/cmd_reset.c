@@ -49,7 +49,12 @@ const struct command cmd_reset = {
     .help = "All servers restart with the saved data in a new epoch, on the same ports. Faults are removed, and "
             "sessions expire. A cluster that is down stays down. If `reset` must wait for another command, such as "
             "`add`, it runs `heal --all` first. Before it replaces the data, it repeats the --check of the test's "
-            "services for up to 3 s (`help wait`).\n",
+            "services for up to 3 s (`help wait`).\n"
+            "\n"
+            "If a fault has occurred since the last successful --check of a service, and no fault is still active, "
+            "that check gets the default time of `wait services`, even for a shared service. If it fails, each later "
+            "verdict about that service fails. This rule ignores `lose-data`, and the faults before an earlier reset. "
+            "A process that has been killed is no active fault.\n",
     .options = option_rows,
     .notes = "Examples\n"
              "  pseudo-cluster reset                     # an empty tree\n"
