@@ -42,6 +42,7 @@ struct service {
     bool is_shared;   /* it has outlived the end of a test */
 
     bool has_failed_check; /* the last check that has a result has failed */
+
     int64_t check_began_us;                      /* of the last check */
     int64_t check_passed_us, lasting_failure_us; /* see struct status_service */
     json_t *lasting_failure;
