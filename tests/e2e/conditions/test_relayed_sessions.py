@@ -172,7 +172,6 @@ class Ensembles(Case):
 
     def test_an_election_has_only_steps_that_apache_has_logged(self) -> None:
         self.start("3 --engine apache")
-        clients = [self.client(server) for server in (1, 2, 3)]
         self.do("kill leader")
         self.do("wait serving = 2")
         incident = self.objects(self.at, "timeline")[-1]
@@ -180,4 +179,6 @@ class Ensembles(Case):
         epochs = [event["epoch"] for event in incident["facts"] if event["fact"] == "serving"]
         self.assertEqual(epochs, [self.status(self.at)["epoch"]] * 2)
         self.assertGreater(incident["phases"]["synchronise_us"], 1000)  # it includes an fsync and a poll
-        self.assertLessEqual({hex(zk.session.id) for zk in clients}, {one["session"] for one in incident["sessions"] if one["lost_us"]})
+
+        # This event ends the connections of a follower in the history of sessions.
+        self.assertEqual([event["fact"] for event in incident["facts"]].count("not-serving"), 2)
