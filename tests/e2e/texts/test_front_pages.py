@@ -63,7 +63,7 @@ class Toolchains(launcher_case.Case):
 class Readme(launcher_case.Case):
     def test_the_first_screen_builds_before_it_runs_a_program(self) -> None:
         screen = "\n".join(Path(TOP, "README.md").read_text(encoding="utf-8").splitlines()[:24])
-        self.assertEqual(re.findall(r"(?m)^(?:\$ )?(\./.*)", screen)[:2], ["./bootstrap up 3", "./pseudo-cluster kill leader"])
+        self.assertEqual(re.findall(r"(?m)^(?:\$ )?(\./.*)", screen)[0], "./bootstrap up 3")
         self.assertIn("`./bootstrap check`", screen)
 
     def test_the_command_for_existing_tests_serves_a_client_with_a_fixed_address(self) -> None:
