@@ -10,7 +10,7 @@ enum { SCRIPT_SHELL_WORDS_MOST = 8 };
 
 /* The functions and the alias `pseudo-cluster` set this variable for the program that they start. Its value is
  * "LINE FILE" in bash, and "0" in other shells. */
-#define SCRIPT_CALL_VARIABLE "PSEUDO_CLUSTER_CALL"
+#define SCRIPT_CALL_VARIABLE "PSEUDO_CLUSTER_CALL_PLACE"
 /* This variable is not empty while the function `try` runs. */
 #define SCRIPT_TRY_VARIABLE "PSEUDO_CLUSTER_TRY"
 
