@@ -167,7 +167,8 @@ class Reading(Case):
             status, out, err = self.pc(self.cluster("twin") if args is twin else folder, *args)
             self.assertEqual((status, out, os.path.exists(file)), (4, "", False), err)
             self.assertRegex(err, "ACL.*--auth")
-        self.assertIn("has no znode", self.pc(folder, "tree", "/closed/none")[2])
+        status, _, err = self.pc(folder, "tree", "/closed/none")
+        self.assertEqual((status, "/closed/none" in err, "--auth" in err), (4, True, False), err)
 
         result = self.objects(folder, "export", file, "/closed/shop")[0]
         self.assertEqual((result["znodes"], result["unreadable_left_out"]), (2, 0))

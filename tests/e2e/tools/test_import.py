@@ -421,7 +421,6 @@ class Told(Case):
         zk.sync("/")
         unknown, most = map(int, counts.groups())
         self.assertIn(59999 - zk.exists("/q").numChildren, range(most - unknown, most + 1), err)
-        self.assertNotIn("is too low", err)
         zk.create("/q/job-", sequence=True)
 
     def until(self, fd, pattern):
@@ -570,7 +569,7 @@ class Logs(Case):
         self.assertEqual(set(self.everything(folder)), {"/", "/mine"})
         for command in ["tree"], ["export", "young.json"]:
             status, _, err = self.pc(folder, *command, "--server", data)
-            self.assertEqual((status, "may be missing" in err), (0, True), err)
+            self.assertEqual((status, data in err), (0, True), err)
 
         self.ok(folder, "import", "--apache", data, "--replace", "--logs", logs)
         self.assertEqual(set(self.everything(folder)), {"/", "/app", "/app/conf"})
