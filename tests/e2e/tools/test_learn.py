@@ -94,7 +94,7 @@ class Learn(launcher_case.Case):
     def test_the_lines_fit_80_columns_and_have_no_command_to_paste(self):
         lines = self.ok(None, "learn").splitlines()
         self.assertEqual([line for line in lines if len(line) > 80], [])
-        self.assertIn("step: stop zoo1", lines)
+        self.assertIn(["stop", "zoo1"], [line.split()[-2:] for line in lines])
         self.assertEqual([line for line in lines if "pseudo-cluster" in line or "to fix" in line], [])
 
     def test_the_number_of_a_lesson(self):
