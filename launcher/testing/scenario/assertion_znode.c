@@ -39,9 +39,9 @@ static void free_value(struct znode_reader *r)
     r->value = (struct znode_value){0};
 }
 
-static void set_value(struct znode_reader *r, struct slice data, int64_t n_children)
+static void set_value(struct znode_reader *r, struct slice data, int64_t n_children, int64_t owner)
 {
-    r->value = (struct znode_value){.exists = true, .n_children = n_children};
+    r->value = (struct znode_value){.exists = true, .n_children = n_children, .owner = owner};
     if (data.len > 0) bytes_put(&r->value.data, data.p, (size_t)data.len);
 }
 
@@ -56,7 +56,7 @@ static bool read_from_files(struct znode_reader *r, const struct globals *g, con
     const struct source *from = sources_newest(&sources, DISK_TO_SHOW, true, why);
     bool is_read = from && state_read(&files, from, r->answer.reply.zxid, why) == EXIT_DONE;
     const struct znode *znode = is_read ? tree_find(files.tree, slice_str(path)) : NULL;
-    if (znode) set_value(r, znode_data(znode), znode_child_count(znode));
+    if (znode) set_value(r, znode_data(znode), znode_child_count(znode), znode_owner(znode));
     state_free(&files);
     sources_free(&sources);
     return is_read;
@@ -80,7 +80,8 @@ static bool read_as_client(struct znode_reader *r, const struct globals *g, cons
         (data ? zk_get : zk_exists)(r->zk, path, NULL, zk_answer_take, &r->answer);
         err = await(r, until_us);
     }
-    if (!err) set_value(r, data ? r->answer.reply.data : SLICE_NULL, r->answer.reply.stat.num_children);
+    const struct zk_reply *reply = &r->answer.reply;
+    if (!err) set_value(r, data ? reply->data : SLICE_NULL, reply->stat.num_children, reply->stat.ephemeral_owner);
     if (!err || err == ZK_NO_NODE) return true;
 
     if (err == ZK_NO_AUTH && !cluster->attached) return read_from_files(r, g, path, why);

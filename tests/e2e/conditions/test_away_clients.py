@@ -157,7 +157,8 @@ class WaitClients(Case):
         for zk in first, second:
             self.do(f"expire {zk.session.id:#x}")
         self.assertIn("`expire`", self.assert_away([first, second], f"client:{os.getpid()}"))
-        self.assertEqual(self.warning("expirations", "2"), "")
+        if not isinstance(self, OnApache):  # `expirations` needs zkserver
+            self.assertEqual(self.warning("expirations", "2"), "")
 
         self.client()
         self.assert_away([first])

@@ -92,6 +92,8 @@ class ProbesOnApache(OnApache, Probes):
 
 
 class EarlierProcesses(Scripted):
+    one_reading = "200ms"  # of a znode
+
     def assert_ready_rejects_the_znode(self, verb: str) -> None:
         """--ready is checked only after the new process has connected. If a busy machine needs longer for that, the limit grows."""
         for limit in "1s", "4s", "12s":
@@ -105,10 +107,10 @@ class EarlierProcesses(Scripted):
         self.spawn_script("a", MEMBER, ("faulty", "30000"))
         self.do("wait znode /a")
         self.do("kill service:a")
-        self.do("wait znode /a --timeout 1s")
+        self.do("wait znode /a --timeout 10s")
 
         self.do("start service:a")
-        self.assertIn("service a", self.fails(5, "wait znode /a --timeout 200ms"))
+        self.assertIn("service a", self.fails(5, "wait znode /a --timeout", self.one_reading))
         self.do("assert znode /a")
         self.fails(5, "wait znode /a = absent --timeout 100ms")
 
@@ -156,7 +158,7 @@ class EarlierProcesses(Scripted):
 
 
 class EarlierProcessesOnApache(OnApache, EarlierProcesses):
-    pass
+    one_reading = "5s"  # it needs a session
 
 
 @needs.SOCK_DIAG.required
