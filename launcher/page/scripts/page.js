@@ -18,7 +18,7 @@ import { electedOf, isId, leaveAll, nearest, newModel, take } from "./model.js";
 import { Panel } from "./panel.js";
 import { presentOf } from "./present.js";
 import { findPage } from "./rejoin.js";
-import { takeServiceIncidents } from "./service_verdict.js";
+import { absentServices, takeServiceIncidents } from "./service_verdict.js";
 import { isServiceCrash, pausedServices, showServices, troublesOfServices } from "./services.js";
 import { countSessions, nameSessions } from "./sessions.js";
 import { Stage } from "./stage.js";
@@ -259,7 +259,7 @@ function showPresent() {
   }
   showHead();
   showReplayWrites();
-  showServices((connected && present.cluster?.services) || [], panel.chosen?.service, choose);
+  showServices((connected && present.cluster?.services) || [], panel.chosen?.service, choose, absentServices(present, moment));
   at("service-limit").hidden = [...present.servers.values()].every(({ engine }) => engine === "zkserver");
   showEpisode();
 }

@@ -17,6 +17,8 @@ let incidents = []; // oldest first
 let losses = new Map();
 /** @type {Map<string, string>} */
 let services = new Map(); // by session, for those of the incidents
+/** @type {Map<string | undefined, number>} */
+let starts = new Map(); // the time of the last start of each service
 
 /** @param {string} session */
 const serviceOf = (session) => services.get(session) ?? serviceOfSession(session);
@@ -26,6 +28,7 @@ const serviceOf = (session) => services.get(session) ?? serviceOfSession(session
 export function takeServiceIncidents(recent) {
   incidents = recent;
   losses = new Map(recent.map((incident) => [incident, connectionLosses(incident)]));
+  starts = new Map(recent.flatMap(({ facts }) => facts).filter(({ change }) => change === "started").map(({ service, t }) => [service, t]));
   services = new Map(recent.flatMap(({ sessions = [] }) => sessions).flatMap(({ session, service, successor }) =>
     (service ? [session, successor?.session ?? session].map((id) => /** @type {[string, string]} */ ([id, service])) : [])));
 }
@@ -68,6 +71,35 @@ function hasHadTime(name, since, { stopped, cluster }, now) {
   return !stopped && cluster?.broken.length === 0 && now - freeSince >= patience;
 }
 
+/** Returns what the present shows about a service with these losses.
+ * @param {import("./services.js").Service} service
+ * @param {Loss[]} own
+ * @param {State} present
+ * @param {number} now
+ * @returns {import("./service_lines.js").Knowledge} */
+function knowledgeOf({ name, state, lazy }, own, present, now) {
+  const since = Math.min(...own.map((loss) => loss.since));
+  const isOther = (/** @type {string} */ id) => serviceOf(id) === name && !own.some(({ session, isKept }) => session === id && !isKept);
+  const hasOtherSession = [...present.sessions].some(([id, server]) => server !== null && isOther(id));
+  return { state, waited: now - since, isLate: !lazy && hasHadTime(name, since, present, now), hasOtherSession };
+}
+
+/** Returns the running services that have not reconnected, by the rules of the verdict. The value is true if the service has had the time.
+ * @param {State} present
+ * @param {number} now By the clock of events.
+ * @returns {Map<string, boolean>} */
+export function absentServices(present, now) {
+  // A new process has not lost the connections of an earlier one.
+  const ofPresentProcess = [...losses.values()].flat().filter(({ service, since }) => service && since >= (starts.get(service) ?? 0));
+  return new Map([...lossesByService(ofPresentProcess)].flatMap(([name, own]) => {
+    const service = present.cluster?.services?.find((row) => row.name === name);
+    if (service?.state !== "running") return [];
+
+    const known = knowledgeOf(service, own, present, now);
+    return serviceLine(name, own, undefined, known).isAway && !known.hasOtherSession ? [[name, known.isLate]] : [];
+  }));
+}
+
 /** @param {import("./service_lines.js").Line} line */
 const urgencyOf = ({ cause, isAway }) => 2 * Number(Boolean(cause)) + Number(Boolean(isAway));
 
@@ -77,16 +109,9 @@ const urgencyOf = ({ cause, isAway }) => 2 * Number(Boolean(cause)) + Number(Boo
  * @param {number} now By the clock of events. */
 export function describeClients(shown, present, now) {
   const all = lossesFor(shown);
-  const connected = [...present.sessions].filter(([, server]) => server !== null).map(([session]) => session);
   const lines = [...lossesByService(all)].map(([name, own]) => {
     const service = present.cluster?.services?.find((row) => row.name === name);
-    const znodes = comparisonOf(name, shown);
-    if (!service) return serviceLine(name, own, znodes);
-
-    const since = Math.min(...own.map((loss) => loss.since));
-    const isLate = !service.lazy && hasHadTime(name, since, present, now);
-    const hasOtherSession = connected.some((id) => serviceOf(id) === name && !own.some(({ session, isKept }) => session === id && !isKept));
-    return serviceLine(name, own, znodes, { state: service.state, waited: now - since, isLate, hasOtherSession });
+    return serviceLine(name, own, comparisonOf(name, shown), service && knowledgeOf(service, own, present, now));
   });
 
   return {

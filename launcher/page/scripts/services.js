@@ -58,8 +58,9 @@ const SERVICE_COLOURS = { running: "good", starting: "warn", paused: "warn", sto
  * keeps the focus.
  * @param {Service[]} services
  * @param {string | undefined} chosen The name of the selected service.
- * @param {(what: {service: string}) => void} choose */
-export function showServices(services, chosen, choose) {
+ * @param {(what: {service: string}) => void} choose
+ * @param {Map<string, boolean>} absent The result of absentServices(). */
+export function showServices(services, chosen, choose, absent) {
   const list = /** @type {HTMLElement} */ (at("service-list"));
   /** @type {HTMLElement} */ (at("services")).hidden = services.length === 0;
 
@@ -78,9 +79,11 @@ export function showServices(services, chosen, choose) {
     const { name, state, pid } = service;
     const button = list.children[i];
     const missing = missingOf(service);
-    const text = `${describeServiceState(service)}${missing ? `, but ${describeMissing(missing)}` : ""}`;
-    const parts = [html("b", {}, name), html("span", { class: missing ? "bad" : SERVICE_COLOURS[state], title: missing && text }, ` ${text}`),
-      html("span", { class: "hint" }, pid && !missing ? ` pid ${pid}` : "")];
+    const trouble = absent.has(name) ? "has not reconnected" : missing && describeMissing(missing);
+    const text = `${describeServiceState(service)}${trouble ? `, but ${trouble}` : ""}`;
+    const colour = absent.has(name) ? "warn" : SERVICE_COLOURS[state];
+    const parts = [html("b", {}, name), html("span", { class: missing || absent.get(name) ? "bad" : colour, title: trouble && text }, ` ${text}`),
+      html("span", { class: "hint" }, pid && !trouble ? ` pid ${pid}` : "")];
     if (!parts.every((part, k) => part.isEqualNode(button.children[k] ?? null))) button.replaceChildren(...parts);
     if (button.ariaCurrent !== String(name === chosen)) button.ariaCurrent = String(name === chosen);
   }

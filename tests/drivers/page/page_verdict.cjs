@@ -46,7 +46,7 @@ module.exports = {
       }
 
       for (const pattern of patterns) {
-        await page.locator("#latest :is(.headline, .effect, .clients li, .remedy), #traffic-now, #service-count, #causes li", { hasText: new RegExp(pattern) }).first().waitFor({ timeout: LINE_WITHIN_MS }).catch(async () => {
+        await page.locator("#latest :is(.headline, .effect, .clients li, .remedy), #traffic-now, #service-count, #service-list button, #causes li", { hasText: new RegExp(pattern) }).first().waitFor({ timeout: LINE_WITHIN_MS }).catch(async () => {
           throw new Error(`after ${line}, no line matches ${pattern}: ${await page.locator("#latest").innerText()}`);
         });
       }

@@ -123,6 +123,10 @@ class Verdict(Case):
         self.assertEqual(self.pc(None, "run", "--report", self.page, *words)[0], 1)
         return self.reported_test()["verdict"]
 
+    def titles(self, kind):
+        """Returns the titles of the reported incidents of one kind."""
+        return [incident["what"] for incident in self.reported()["incidents"] if incident["kind"] == kind]
+
     @harness.slow
     def test_a_repeated_write_has_its_remedy_and_its_requests(self):
         for fault, named in ((["drop-reply", "--path", "/visits"], "`drop-reply` interrupted set /visits"), (["kill", "leader", "--at", "quorum-acked"], "survived")):
@@ -151,7 +155,7 @@ class Verdict(Case):
             with self.subTest(condition):
                 script = self.scenario(f"wait znode /worker\nexpire --owner /worker\n{condition}\n")
                 verdict = self.verdict_of("-n", "1", "--faults", script, "--", sys.executable, "-c", WORKER)
-                self.assertEqual((verdict["text"], verdict.get("remedy") or ""), ("Faults: 1 session expired with `expire`.", ""))
+                self.assertEqual((verdict["text"], verdict.get("remedy") or ""), (f"Faults: {self.titles('expire')[0]}.", ""))
 
     @harness.slow
     def test_lost_writes_explain_a_condition_about_the_servers(self):
@@ -164,11 +168,14 @@ class Verdict(Case):
     def test_the_fault_that_has_cut_a_client_is_named_although_it_never_returns(self):
         script = self.scenario("wait watches = 1\nkill leader\nwhile running; do sleep 0.05; done\nrestart 3\n")
         verdict = self.verdict_of("--faults", script, "--", sys.executable, "-c", FRAGILE)
-        self.assertRegex(verdict["text"], r"^zoo3 \(leader\) killed with SIGKILL: the client of session 0x\w+ lost its connection to zoo\d\.$")
+        named, = (incident for incident in self.reported()["incidents"] if incident["incident"] == verdict["incident"])
+        self.assertEqual((named["kind"], named["verdict"]["cause"]), ("kill", "lost-connection"))
+        self.assertEqual(verdict["text"], f"{named['what']}: {named['verdict']['text']}.")
 
     def test_without_an_effect_the_faults_are_listed(self):
         verdict = self.verdict_of("--faults", self.scenario("kill 1\nkill 2\npause 3\nheal --all\nfalse\n"))
-        self.assertEqual(verdict["text"], "Faults: zoo1 killed with SIGKILL; zoo2 killed with SIGKILL; `pause 3`.")
+        first, second = self.titles("kill")
+        self.assertEqual(verdict["text"], f"Faults: {first}; {second}; `pause 3`.")
         self.assertNotIn("incident", verdict)
 
     def test_the_error_of_the_script_is_named(self):

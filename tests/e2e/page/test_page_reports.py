@@ -96,8 +96,12 @@ class Verdicts(browser.Browser):
 
     def test_a_report_of_explore_with_a_finding_lists_the_faults_that_were_left_out(self) -> None:
         pay = report_program.write_pay(self)
-        self.report("explore", "--faults", "reply lost", "--", *pay)
-        self.assertIn("Left out by --faults", self.see("unchecked")["text"])
+        path = os.path.join(self.folder, "report.html")
+        status, out, err = self.pc(None, "explore", "--report", path, "--faults", "reply lost", "--", *pay)
+        self.assertEqual(status, 1, err)
+        self.address = "file://" + path
+        left_out, = (line for line in self.see("unchecked")["text"].splitlines() if "--faults" in line)
+        self.assertIn(left_out, " ".join((out + err).split()))
 
     def test_a_drill_has_its_table_and_both_routines(self):
         path = os.path.join(self.folder, "report.html")

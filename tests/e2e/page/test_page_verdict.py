@@ -100,6 +100,15 @@ class Verdict(browser.Browser):
                                                       ["resume service:a", "^a " + RESTORED], ["kill service:a", "^a lost .*is down$"])
         self.assertEqual([card["remedy"] for card in (expired, resumed, killed)], ["", "", ""])
 
+    def test_the_row_of_a_service_shows_that_it_has_not_reconnected(self) -> None:
+        folder = self.page(3)
+        self.spawn(folder, "a", "careful")
+        self.ok(folder, "spawn", "b", "--", sys.executable, "-B", sample_service.__file__, "b", "give-up")
+        away = "^b running, but has not reconnected"
+        killed, _, restarted = self.cards(folder, ["kill leader", away, "^a running pid", "What to change"], ["start 3", "^zoo3 started", away],
+                                          ["restart service:b", "^b running pid"])
+        self.assertEqual(([row.split()[0] for row in killed["marked"]], restarted["marked"]), (["b"], []))
+
     def test_a_service_whose_role_another_has_taken_gets_no_advice(self) -> None:
         folder = self.page(1)
         self.spawn(folder, "a", "polite", "/leader")
