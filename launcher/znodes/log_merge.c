@@ -65,7 +65,8 @@ void log_merge_open(struct log_merge *m, const struct sources *sources, member_s
         struct merged_log *log = &m->logs[m->n++];
         *log = (struct merged_log){.source = &sources->list[i], .extent = {.snapshot = -1}, .record = SLICE_NULL};
 
-        disk_open(&log->disk, DISK_OF(log->source), needs_ends ? DISK_BOUNDED : DISK_UNBOUNDED, &log->problem);
+        const struct disk_place place = {log->source->data_dir, log->source->log_dir, log->source->format};
+        disk_open(&log->disk, place, needs_ends ? DISK_BOUNDED : DISK_UNBOUNDED, &log->problem);
         if (log->disk.summary.extent.last > horizon) horizon = log->disk.summary.extent.last;
     }
 

@@ -52,6 +52,15 @@ static bool is_folder(const char *path, const char *inside)
     return there;
 }
 
+/* Returns whether only Apache ZooKeeper has changed znodes since `zkserver import`. The files of zkserver, which
+ * otherwise take precedence, then lack these writes. */
+static bool has_apache_continued(const char *data_dir, const char *log_dir)
+{
+    return store_has_apache(data_dir, log_dir) && store_has_own(data_dir, log_dir) &&
+           disk_find_newer((struct disk_place){data_dir, log_dir, DISK_APACHE}) == PRESENCE_YES &&
+           disk_find_newer((struct disk_place){data_dir, log_dir, DISK_SQLITE}) == PRESENCE_NO;
+}
+
 int sources_of_cluster(struct sources *s, const struct globals *g, char **why)
 {
     struct cluster *cluster = &s->cluster;
@@ -76,6 +85,7 @@ int sources_of_cluster(struct sources *s, const struct globals *g, char **why)
                                         .cluster = cluster,
                                         .observer = m->observer,
                                         .is_weightless = m->group && m->weight == 0};
+        if (has_apache_continued(s->list[s->n].data_dir, s->list[s->n].log_dir)) s->list[s->n].format = DISK_APACHE;
     }
     return 0;
 }
@@ -149,7 +159,7 @@ int source_of_folder(struct source *s, const char *path, char **why)
                          .name = xstrdup(path),
                          .data_dir = xstrdup(path),
                          .log_dir = log_dir,
-                         .format = ours ? DISK_SQLITE : DISK_APACHE};
+                         .format = ours && !has_apache_continued(path, log_dir) ? DISK_SQLITE : DISK_APACHE};
     return 0;
 }
 

@@ -21,7 +21,7 @@ struct source {
     char *data_dir, *log_dir;
     bool observer;
     bool is_weightless;      /* a voter with weight 0 */
-    enum disk_format format; /* DISK_ANY_FORMAT for a member */
+    enum disk_format format; /* DISK_ANY_FORMAT for a member, unless Apache has continued after an import */
 
     /* Only for a member with files, else NULL; borrowed */
     const struct cluster *cluster;

@@ -158,6 +158,14 @@ class NewerApache(Case):
     def test_zkserver_refuses_and_names_the_way_to_our_data(self) -> None:
         self.check_start_by_hand(1, "ao")
 
+    def test_a_backup_has_the_writes_of_apache(self) -> None:
+        source = self.imported()
+        self.assertEqual(self.serve(), "a")
+        self.ok(source, "cli", "create", "/newer")
+        self.place_apache_files(source)
+        for command in ["export", "-"], ["export", "-", "--server", str(self.data)], ["tree"], ["log"]:
+            self.assertIn("newer", self.ok(self.at, *command), command)
+
     def test_sessions_and_a_copy_are_no_change(self) -> None:
         source = self.imported()
         harness.end_kazoo(self.owner)
