@@ -22,7 +22,6 @@
 #include "launcher/cluster/setup/records/start_record.h"
 #include "launcher/system/program.h"
 #include "os/files/folder.h"
-#include "os/files/real_path.h"
 #include "os/files/remedy.h"
 #include "os/process/home.h"
 #include "store/dir.h"
@@ -68,7 +67,7 @@ static int locate_named(struct cluster *c, const struct globals *g, const char *
 /* Returns the absolute path without symbolic links if the path exists, so that each folder has only one name. */
 static char *absolute(const char *path)
 {
-    char *real = path_real(path);
+    char *real = realpath(path, NULL);
     if (real || *path == '/') return real ? real : xstrdup(path);
     char cwd[PATH_MAX];
     return getcwd(cwd, sizeof cwd) ? xasprintf("%s/%s", cwd, path) : xstrdup(path);

@@ -9,7 +9,6 @@
 #include "launcher/protocol/fields.h"
 #include "launcher/system/limits.h"
 #include "launcher/system/text.h"
-#include "os/files/real_path.h"
 
 static const char *const names[] = {
     [ENGINE_ZKSERVER] = "zkserver", [ENGINE_APACHE] = "apache", [ENGINE_FOREIGN] = "foreign"};
@@ -77,7 +76,7 @@ bool engine_add_home(json_t *request, char **why)
     char *release = NULL;
     int apaches = 0;
     if (*engine && !engine_parse(engine, &apaches, &release, NULL)) return true; /* the supervisor reports it */
-    char *home = release ? release_home(release, why) : apaches && own && *own ? path_real(own) : NULL;
+    char *home = release ? release_home(release, why) : apaches && own && *own ? realpath(own, NULL) : NULL;
     bool ok = home || !release;
     if (home) FIELD_SET(request, add_request, home, home);
     free(home);

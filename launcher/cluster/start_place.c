@@ -9,7 +9,6 @@
 #include "conf/conf.h"
 #include "os/files/assignments.h"
 #include "os/files/deployment.h"
-#include "os/files/real_path.h"
 
 static char *copy_text(const char *text)
 {
@@ -45,7 +44,7 @@ char *start_place_from_base(const struct start_place *p, const char *path)
 /* Does the same, and returns an absolute path if the file exists. */
 static char *absolute(const struct start_place *p, const char *path)
 {
-    char *whole = start_place_from_base(p, path), *real = path_real(whole);
+    char *whole = start_place_from_base(p, path), *real = realpath(whole, NULL);
     if (!real) return whole;
 
     free(whole);

@@ -8,7 +8,6 @@
 #include <sys/stat.h>
 
 #include "base/xalloc.h"
-#include "os/files/real_path.h"
 
 /* Enters one component of a path. Frees `at`, and returns the next path, or NULL if it cannot be resolved. */
 static char *enter(char *at, const char *name)
@@ -28,7 +27,7 @@ static char *enter(char *at, const char *name)
     bool is_missing = error == ENOENT || error == ENOTDIR;
     if (is_missing || (!error && !S_ISLNK(st.st_mode))) return next;
 
-    char *target = path_real(next);
+    char *target = realpath(next, NULL);
     free(next);
     return target;
 }
@@ -44,7 +43,7 @@ static char *resolve(const char *from, const char *path)
 
 char *path_resolved(const char *folder, const char *path)
 {
-    char *top = *folder == '/' ? resolve("/", folder) : path_real(folder);
+    char *top = *folder == '/' ? resolve("/", folder) : realpath(folder, NULL);
     char *real = top ? resolve(top, path) : NULL, *name = NULL;
 
     if (real && strcmp(real, top) == 0) {

@@ -26,7 +26,6 @@
 #include "base/xalloc.h"
 #include "os/files/file.h"
 #include "os/files/folder.h"
-#include "os/files/real_path.h"
 #include "os/process/platform.h"
 #include "os/process/socket_owner.h"
 
@@ -187,7 +186,7 @@ char *platform_own_path(void)
     char path[PATH_MAX];
     ssize_t n = readlink(own_program, path, sizeof path - 1);
     const char *executed = n <= 0 ? (const char *)getauxval(AT_EXECFN) : NULL;
-    if (n <= 0) return executed ? path_real(executed) : NULL;
+    if (n <= 0) return executed ? realpath(executed, NULL) : NULL;
     path[n] = '\0';
     return xstrdup(path);
 }

@@ -11,7 +11,6 @@
 #include "base/text/quote.h"
 #include "base/xalloc.h"
 #include "launcher/system/platform.h"
-#include "os/files/real_path.h"
 
 static const char *called; /* argv[0] */
 
@@ -87,7 +86,7 @@ char *program_on_path(const char *name)
 static char *absolute(const char *path)
 {
     const char *slash = strrchr(path, '/');
-    char *named = slash ? xasprintf("%.*s/", (int)(slash - path), path) : xstrdup("."), *folder = path_real(named);
+    char *named = slash ? xasprintf("%.*s/", (int)(slash - path), path) : xstrdup("."), *folder = realpath(named, NULL);
     char *whole = folder ? xasprintf("%s/%s", folder, slash ? slash + 1 : path) : NULL;
     free(named);
     free(folder);

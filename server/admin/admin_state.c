@@ -16,7 +16,6 @@
 #include "admin/version.h"
 #include "base/xalloc.h"
 #include "os/files/folder.h"
-#include "os/files/real_path.h"
 #include "store/layout.h"
 #include "store/server_files.h"
 #include "wire/proto.h"
@@ -55,7 +54,7 @@ int64_t files_max(void)
 
 void put_full_path(struct bytes *b, const char *path)
 {
-    char *full = path_real(path);
+    char *full = realpath(path, NULL);
     bytes_printf(b, "%s", full ? full : path);
     free(full);
 }

@@ -10,7 +10,6 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
-#include "os/files/real_path.h"
 #include "os/files/text.h"
 #include "os/screen.h"
 #include "runtime/call.h"
@@ -70,7 +69,7 @@ static struct owner find_owner(const struct conf *c)
     static const char *const levels[] = {".", "..", "../.."};
     for (size_t i = 0; i < sizeof levels / sizeof *levels && !owner.supervisor; i++) {
         char *above = xasprintf("%.*s%s", (int)(name - c->path), c->path, levels[i]);
-        char *folder = path_real(above);
+        char *folder = realpath(above, NULL);
         long id = listed_id(above, c->path);
         if (!id && i > 0) id = named_id;
 

@@ -7,7 +7,6 @@
 #include "base/xalloc.h"
 #include "conf/change.h"
 #include "conf/dynamic.h"
-#include "os/files/real_path.h"
 
 static char *list_path(const struct conf *c)
 {
@@ -30,7 +29,7 @@ static int write_list(const struct conf *c, const char *path, const char *head, 
 static int name_list(const struct conf *c, const char *list, char **why)
 {
     struct bytes old, new = {0};
-    char *whole = path_real(list);
+    char *whole = realpath(list, NULL);
     int rc = text_read(&old, c->path, "zoo.cfg", why);
     if (rc == 0) {
         conf_put_static(c, bytes_slice(&old), whole ? whole : list, &new);

@@ -21,7 +21,6 @@
 #include "conf/conf.h"
 #include "control/exit_code.h"
 #include "os/clock.h"
-#include "os/files/real_path.h"
 #include "os/files/remedy.h"
 #include "os/process/process.h"
 #include "runtime/call.h"
@@ -323,7 +322,7 @@ int server_start(struct zkserver *s, const struct store_epochs *epochs)
 
 static void log_folders(const struct conf *c)
 {
-    char *data = path_real(c->data_dir), *log = path_real(c->data_log_dir);
+    char *data = realpath(c->data_dir, NULL), *log = realpath(c->data_log_dir, NULL);
     const char *data_shown = data ? data : c->data_dir, *log_shown = log ? log : c->data_log_dir;
     if (strcmp(data_shown, log_shown) == 0)
         log_line(LOG_INFO_LINE, "data folder: %s", data_shown);

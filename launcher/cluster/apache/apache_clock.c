@@ -20,7 +20,6 @@
 #include "launcher/cluster/apache/apache_process.h"
 #include "launcher/cluster/apache/wallclock.h"
 #include "launcher/system/preload.h"
-#include "os/files/real_path.h"
 
 #define CLOCKS "run/clocks"
 /* LD_PRELOAD is split at blanks and colons, without quoting. So the library gets a symbolic link without these
@@ -36,7 +35,7 @@ char *apache_clock_path(int id)
  * without the library if the link were missing for a moment. */
 static bool link_library(const char *library)
 {
-    char *linked = path_real(LIBRARY);
+    char *linked = realpath(LIBRARY, NULL);
     bool is_right = linked && strcmp(linked, library) == 0;
     free(linked);
     if (is_right) return true;

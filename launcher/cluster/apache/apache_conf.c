@@ -15,7 +15,6 @@
 #include "launcher/cluster/setup/records/conf_files.h"
 #include "launcher/cluster/setup/records/made.h"
 #include "launcher/cluster/setup/records/modes.h"
-#include "os/files/real_path.h"
 #include "os/files/text.h"
 
 #define RUN_CONFS "run/confs"
@@ -60,7 +59,7 @@ static bool put_list(struct bytes *b, const struct conf *conf, const char *path,
     struct bytes list = {0};
     char *name = xasprintf("%s.dynamic.%" PRIx64, path, conf->membership.version);
     bool ok = put_lines(&list, conf->dynamic_file, id, why) && file_write(name, &list, why);
-    char *whole = ok ? path_real(name) : NULL;
+    char *whole = ok ? realpath(name, NULL) : NULL;
     if (whole) bytes_printf(b, "dynamicConfigFile=%s\n", whole);
     bytes_free(&list);
     free(whole);

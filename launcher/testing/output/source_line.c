@@ -7,7 +7,6 @@
 #include <sys/stat.h>
 
 #include "base/xalloc.h"
-#include "os/files/real_path.h"
 #include "os/files/text.h"
 
 /* In bytes. Longer lines are no frames, and larger files are not read. */
@@ -239,7 +238,8 @@ size_t source_line_count(struct slice trace)
 /* Returns the path of the file relative to the current folder, which the caller frees; NULL if it is not below it. */
 static char *path_below(const struct source_line *l)
 {
-    char *name = xasprintf("%.*s", SLICE_ARG(l->file)), *path = path_real(name), *folder = path_real("."), *rest = NULL;
+    char *name = xasprintf("%.*s", SLICE_ARG(l->file)), *path = realpath(name, NULL), *folder = realpath(".", NULL),
+         *rest = NULL;
     size_t len = folder ? strlen(folder) : 0;
     if (path && folder && strncmp(path, folder, len) == 0 && path[len] == '/') rest = xstrdup(path + len + 1);
     free(name);

@@ -15,7 +15,6 @@
 #include "launcher/system/platform.h"
 #include "launcher/system/program.h"
 #include "os/files/file.h"
-#include "os/files/real_path.h"
 #include "os/files/text.h"
 
 #define FUNCTION_VARIABLE "PSEUDO_CLUSTER_FUNCTION"
@@ -156,7 +155,7 @@ static bool read_text(struct script *s, const char *file, char **why)
 bool script_read(struct script *s, const char *file, char **why)
 {
     /* A pipe can be read only once, so the shell gets a copy. */
-    char *real = file_is_stream(file) ? NULL : path_real(file);
+    char *real = file_is_stream(file) ? NULL : realpath(file, NULL);
     *s = (struct script){.path = real ? real : xstrdup(file), .needs_copy = !real};
     if (!read_text(s, file, why)) return false;
 

@@ -14,7 +14,6 @@
 #include "launcher/znodes/replace.h"
 #include "os/files/file.h"
 #include "os/files/folder.h"
-#include "os/files/real_path.h"
 #include "store/layout.h"
 #include "store/server_files.h"
 
@@ -150,7 +149,7 @@ static void look_configured(struct data_folders *f, const char *path)
 {
     struct stat st;
     struct conf_search found = {0};
-    char *here = path_real(".");
+    char *here = realpath(".", NULL);
     if (here && stat(path, &st) == 0 && S_ISDIR(st.st_mode))
         conf_search_add_folder(&found, path);
     else if (here)
@@ -219,7 +218,7 @@ static char *folder_for(const char *snapshot, char **why)
 {
     const char *tmp = getenv("TMPDIR");
     char *folder = xasprintf("%s/pseudo-cluster-snapshot-XXXXXX", tmp && *tmp ? tmp : "/tmp");
-    char *real = path_real(snapshot), *link = NULL;
+    char *real = realpath(snapshot, NULL), *link = NULL;
     bool ok = real && mkdtemp(folder);
     if (ok) link = xasprintf("%s%s", folder, strrchr(real, '/'));
     if (ok && symlink(real, link) != 0) {

@@ -15,7 +15,6 @@
 #include "base/xalloc.h"
 #include "os/files/file.h"
 #include "os/files/permissions.h"
-#include "os/files/real_path.h"
 #include "os/files/remedy.h"
 
 /* Returns the size of a buffer for the file and a terminating zero. */
@@ -129,7 +128,7 @@ static int replace(const char *path, const char *draft, struct slice text, const
 /* If path is a symbolic link, its target is replaced and the link stays. */
 int text_replace(const char *path, struct slice text, const char *like, char **why)
 {
-    char *target = path_real(path);
+    char *target = realpath(path, NULL);
     const char *to = target ? target : path;
     char *draft = xasprintf("%s.tmp", to);
     int error = replace(to, draft, text, like);

@@ -16,7 +16,6 @@
 #include "base/rnd.h"
 #include "base/xalloc.h"
 #include "faults/disk/power_private.h"
-#include "os/files/real_path.h"
 
 enum { SECTOR = 512, PIECE = 64 * 1024, FOLDERS = 6 };
 
@@ -320,7 +319,7 @@ char *power_path(const char *path)
     if (!power.on || !path) return NULL;
     const char *slash = strrchr(path, '/');
     char *folder = !slash ? xstrdup(".") : xasprintf("%.*s/", (int)(slash - path), path);
-    char *real = path_real(folder);
+    char *real = realpath(folder, NULL);
     char *whole = xasprintf("%s/%s", real ? real : folder, slash ? slash + 1 : path);
     note_folder(real ? real : folder);
     free(folder);

@@ -169,17 +169,7 @@ class Signals(Case):
 @needs.PROC.required
 class Containers(Case):
     def test_a_system_call_that_an_older_engine_does_not_know(self):
-        faccessat2, clone3 = 439, 435  # the same numbers on all architectures
-        self.assertEqual(self.run_with(lambda: reject(faccessat2), program("pseudo-cluster"), "cli", "ls", "/"), 0)
-        os.makedirs(os.path.join(self.folder, "far", "away"))
-        os.makedirs(os.path.join(self.folder, "data"))
-        os.symlink("./far//away/.", os.path.join(self.folder, "link"))
-        os.symlink(os.path.join(self.folder, "data"), os.path.join(self.folder, "far", "data"))
-        self.assertEqual(self.start("zkserver", "start", self.zoo_cfg("link/../data/"), preexec_fn=lambda: reject(faccessat2),
-                                    stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL).wait(DEADLINE), 0)
-        self.assertIn("data folder: %s\n" % os.path.realpath(os.path.join(self.folder, "data")), self.log())
-        subprocess.run([program("zkserver"), "stop", "zoo.cfg"], cwd=self.folder, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
-                       check=True)
+        clone3 = 435  # the same number on all architectures
         p = self.start("zkserver", "start", self.zoo_cfg(), preexec_fn=lambda: reject(clone3), stdout=subprocess.DEVNULL,
                        stderr=subprocess.PIPE, text=True)
         error = p.communicate(timeout=DEADLINE)[1]

@@ -15,7 +15,6 @@
 #include "launcher/system/program.h"
 #include "os/files/assignments.h"
 #include "os/files/deployment.h"
-#include "os/files/real_path.h"
 #include "os/files/text.h"
 #include "store/apache/apache_files.h"
 #include "store/dir.h"
@@ -116,7 +115,8 @@ static char *present_path(const struct member *m, const char *inside)
 {
     if (*inside == '/') return xstrdup(inside);
 
-    char *base = path_real(m->place.base ? m->place.base : "."), *path = xasprintf("%s/%s", base ? base : ".", inside);
+    char *base = realpath(m->place.base ? m->place.base : ".", NULL),
+         *path = xasprintf("%s/%s", base ? base : ".", inside);
     free(base);
     return path;
 }
@@ -139,7 +139,7 @@ static char *find_moved(const char *project, const char *folder, bool was_used)
 static char *find_moved_near(const struct member *m, const char *folder, bool was_used)
 {
     enum { LEVELS = 3 };
-    char *project = present_path(m, "."), *real = path_real(project);
+    char *project = present_path(m, "."), *real = realpath(project, NULL);
     char *moved = real ? find_moved(real, folder, was_used) : NULL;
     free(real);
     free(project);
@@ -213,7 +213,7 @@ static char *find_intended_dir(const struct member *m)
 
 static char *import_command(const struct member *m)
 {
-    char *base = member_path(m, "."), *folder = path_real(base), *program = program_call("zkserver");
+    char *base = member_path(m, "."), *folder = realpath(base, NULL), *program = program_call("zkserver");
     struct advice command = advice_new("cd", "%s", folder ? folder : base);
     advice_then(&command, program, "import %s", m->cfg);
 
@@ -228,7 +228,7 @@ static char *import_command(const struct member *m)
 /* Returns disk.export_command. A dataDir does not lead `export` to a separate log. */
 static char *export_command(const char *data_dir, const char *log_dir)
 {
-    char *folder = dir_same(data_dir, log_dir) ? path_real(data_dir) : NULL;
+    char *folder = dir_same(data_dir, log_dir) ? realpath(data_dir, NULL) : NULL;
     if (!folder) return NULL;
 
     struct bytes b = {0};

@@ -7,7 +7,6 @@
 #include "conf/conf.h"
 #include "launcher/cluster/setup/read/conf_search.h"
 #include "launcher/system/inside.h"
-#include "os/files/real_path.h"
 #include "store/dir.h"
 #include "store/server_files.h"
 
@@ -31,7 +30,7 @@ struct folder_search {
 
 char *working_folder_name(const char *base, const char *folder)
 {
-    char *real = path_real(folder);
+    char *real = realpath(folder, NULL);
     if (!real) return xstrdup(folder);
 
     char *name = path_inside(base, real);
@@ -153,7 +152,7 @@ static bool shares_data_dir(const struct folder_question *q)
 
 static bool is_conf_folder(const char *folder)
 {
-    char *real = path_real(folder);
+    char *real = realpath(folder, NULL);
     bool is = real && conf_search_is_usual_folder(strrchr(real, '/') + 1);
     free(real);
     return is;

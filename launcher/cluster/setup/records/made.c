@@ -14,7 +14,6 @@
 #include "launcher/system/birth.h"
 #include "launcher/system/inside.h"
 #include "os/files/file.h"
-#include "os/files/real_path.h"
 #include "os/files/remedy.h"
 #include "os/files/text.h"
 #include "store/dir.h"
@@ -83,7 +82,7 @@ static void put_line(struct bytes *b, const char *dir, enum made_kind kind, cons
 
 static void put_home(struct bytes *b, const char *dir)
 {
-    char *real = path_real(dir);
+    char *real = realpath(dir, NULL);
     const char *path = real && !strchr(real, '\n') ? real : "";
     bytes_printf(b, HOME_PREFIX "%" PRId64 " %s\n", identity_of(dir, MADE_FOLDER, "run"), path);
     free(real);

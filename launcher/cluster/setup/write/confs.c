@@ -14,7 +14,6 @@
 #include "launcher/cluster/setup/records/start_record.h"
 #include "launcher/cluster/setup/write/write.h"
 #include "launcher/disks/disk_reader.h"
-#include "os/files/real_path.h"
 #include "os/files/text.h"
 #include "wire/proto.h"
 
@@ -152,7 +151,7 @@ bool write_dynamic_list(const struct conf *conf, const struct bytes *list, int64
     bool ok = text_replace(path, bytes_slice(list), conf->path, &f->text) == 0;
 
     struct bytes old = {0}, new = {0};
-    char *whole = ok ? path_real(path) : NULL;
+    char *whole = ok ? realpath(path, NULL) : NULL;
     if (ok) ok = text_read(&old, conf->path, "zoo.cfg", &f->text) == 0;
     if (ok) conf_put_static(conf, bytes_slice(&old), whole ? whole : path, &new);
     if (ok) ok = text_replace(conf->path, bytes_slice(&new), conf->path, &f->text) == 0;
