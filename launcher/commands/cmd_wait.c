@@ -413,7 +413,7 @@ const struct command cmd_wait = {
         "fault. "
         "It heals nothing. If the service is paused, "
         "or if no server accepts it, only its exits count, with a warning. If the processes of sessions are "
-        "unknown, as with Apache ZooKeeper or on macOS, only statuses and signals count.\n"
+        "unknown, as on macOS or with TLS on Apache ZooKeeper, only statuses and signals count.\n"
         "\n"
         "`reset`, and an `import` that restarts the servers, cut all sessions of a service. If no fault, `spawn`, "
         "`wait` or `assert` follows `reset` in a test, the verdict about the services of that test covers only the "
