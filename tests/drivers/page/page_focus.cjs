@@ -21,7 +21,7 @@ function focusNext(area) {
   window.pressed ??= new Set();
   for (const node of document.querySelectorAll(`:is(${area}) :is(button, summary, [role=button])`)) {
     const label = node.dataset.words ?? node.dataset.episode?.[0] ?? node.ariaLabel ?? node.firstChild.textContent;
-    const name = `${node.closest("section, nav, header, footer")?.id}: ${node.id || label}`.replace(/0x\w+|\d+/g, "N").replace(/^(stage: \w+).*/, "$1");
+    const name = `${node.closest("section, nav, header, footer")?.id}: ${node.id || label}`.replace(/0x\w+|\d+/g, "N").replace(/^(stage: [\w-]+).*/, "$1");
     if (window.pressed.has(name) || node.disabled || !node.checkVisibility({ visibilityProperty: true })) continue;
     window.pressed.add(name);
     window.last = name;
@@ -125,7 +125,9 @@ module.exports = {
 
     await page.locator('[data-server="1"]').press("Enter");
     await buttonOf(page, "Kill").press("Enter");
-    await page.locator("#chosen").getByRole("button", { name: "Start", exact: true }).press("Enter");
+    await buttonOf(page, "Start").waitFor();
+    seen.kill = await focused(page);
+    await buttonOf(page, "Start").press("Enter"); // "Restart" has the same command
     await buttonOf(page, "Kill").waitFor();
     seen.restart = await focused(page);
     await page.keyboard.press("Escape");
@@ -155,6 +157,7 @@ module.exports = {
   /** Waits for a service that lacks a znode, and for a dead server. Returns the rows of Services, the remedy, and the parts of the column
    * that are covered or cut. picture: a file for a screenshot. */
   async sideColumn(page, picture) {
+    await page.emulateMedia({ reducedMotion: "reduce" });
     await page.locator("#service-list .bad").waitFor();
     await page.locator("#causes", { hasText: "In each new session" }).getByRole("button", { name: /^Start zoo/ }).waitFor();
     if (picture) await page.screenshot({ path: picture });
