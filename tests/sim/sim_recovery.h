@@ -18,7 +18,7 @@ void recovery_step(struct sim_server *s, const struct core_status *st);
 void recovery_time(struct world *w);
 /* To be called when a leader begins to serve, because it may step down again before the next recovery_time(). */
 void recovery_leads(const struct sim_server *s);
-/* Return the bounds that docs/design.md states. */
+/* Return the bounds that docs/design.md and server/zab/README.md state. */
 int64_t leader_bound_us(const struct world *w);
 int64_t impaired_bound_us(const struct world *w);
 
