@@ -1,4 +1,6 @@
 """Tests the lessons of the page in a browser. The scenes are in page_lessons.cjs."""
+import re
+
 import browser
 import harness
 
@@ -25,7 +27,8 @@ class Lessons(browser.Browser):
 
     def test_the_replay_of_lesson_4_includes_the_heal_and_the_discarded_write(self) -> None:
         seen = self.see("lessonReplay")
-        self.assertRegex("\n".join(seen["captions"]), "(?s)leads epoch.*healed: zoo3.*discarded 1 uncommitted transaction: create /lost")
+        self.assertRegex("\n".join(seen["captions"]), "(?s)leads epoch.*healed: zoo3.*discarded")
+        self.check_recorded("discarded-write", [re.sub(r"0x\w+", "ZXID", text) for text in seen["captions"] if "discarded" in text])
         self.assertRegex(seen["captions"][-1], "create /lost .* discarded")
         self.assertEqual(seen["cut"], 0)
 
