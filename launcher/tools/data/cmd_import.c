@@ -28,6 +28,7 @@
 #include "launcher/znodes/versions.h"
 #include "launcher/znodes/znode_text.h"
 #include "os/clock.h"
+#include "store/dir.h"
 #include "store/ledger_file.h"
 
 /* Temporary save for importing a whole state. Users cannot choose this name. */
@@ -79,13 +80,16 @@ static int replace_in_steps(struct file_import *job, struct zk *zk, char **why)
     const struct source *from = sources_newest(&sources, DISK_TO_COPY_TREE, true, why);
     int exit = from ? state_read(&s, from, STATE_NEWEST, why) : EXIT_FAILED;
     interrupt_note();
-    if (!exit) exit = znode_file_write(former, &s, from->name, "/", true, &n, &left_out, NULL, why);
+
+    /* If the user restores the backup, it has the only copy of the znodes that a failed import has deleted. */
+    const bool is_restoring = dir_same(job->file, former);
+    if (!exit && !is_restoring) exit = znode_file_write(former, &s, from->name, "/", true, &n, &left_out, NULL, why);
     if (!exit) {
         progress_begin("importing %s", job->file);
         exit = import_znodes(&job->im, zk, &job->f, &job->rules, why);
         const struct import *im = &job->im;
         bool changed = im->created || im->changed || im->removed || im->unknown;
-        if (exit && changed) {
+        if (exit && (changed || is_restoring)) {
             char *told = advice_after(xasprintf("%s; the previous znodes were saved to %s; restore them", *why, former),
                                       advice_new(job->ensemble.cluster.call, "import --replace %s", former));
             free(*why);

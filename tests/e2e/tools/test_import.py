@@ -513,6 +513,29 @@ class Mixed(Case):
         self.ok(folder, "import", "--replace", former)
         self.assertEqual(set(self.everything(folder)), want)
 
+    def test_the_backup_outlasts_writes_with_unknown_results(self):
+        self.need_apache()
+        folder = self.cluster("mixed")
+        self.ok(folder, "up", "3", "--engine", "apache:1")
+        self.ok(folder, "kill", "3")  # only zkserver can be killed during a write
+        self.ok(folder, "import", self.file(self.many()))
+        former = os.path.join(folder, "run", "replaced.json")
+        want = {znode["path"] for znode in self.many()}
+
+        # The second import is the advised restoration. Its failure must not replace the backup with a part of the znodes.
+        for source in self.file([{"path": "/new"}]), former:
+            self.ok(folder, "kill", "leader", "--at", "quorum-acked")
+            err = self.refused(folder, "import", "--replace", source, code=1)
+            self.assertRegex(err, r" 0 created, 0 changed, 0 removed.* unknown.* import --replace .*/run/replaced\.json")
+            with open(former) as f:
+                self.assertEqual({znode["path"] for znode in json.load(f)["znodes"]}, want)
+            self.ok(folder, "restart", "1,2")
+            self.assertLess(self.lines(folder, "tree")[0]["znodes"], MANY)
+
+        self.ok(folder, "import", "--replace", former)
+        self.assertLessEqual(want, {row["path"] for row in self.lines(folder, "tree")[1:]})
+        self.assertFalse(os.path.exists(former))
+
 
 @harness.slow
 class Logs(Case):
