@@ -14,7 +14,7 @@ UPDATING = UPDATE=1 srcdir='$(abs_top_srcdir)' top_builddir='$(abs_top_builddir)
 GENERATORS = tests/repo/check_fields.py tests/repo/check_manual.py tests/fixtures/check_methods.py
 GENERATING_UNIT_TESTS = $(basename $(notdir $(shell grep -l -e 'golden\.h' -e '"UPDATE"' $$(find $(srcdir)/tests/unit -name 'check_*.c'))))
 RECORDED_OUTPUTS = test_transcripts test_docs test_explore_replay.Corpus test_postmortem_excerpts.ExpectedAnswers test_page_controls test_page_verdict \
-	test_page_lessons
+	test_page_lessons test_page_focus
 update-sources: all-am
 	@for generator in $(GENERATORS); do $(UPDATING) $(PYTHON) $(srcdir)/$$generator || exit; done
 update: update-sources test-helpers $(GENERATING_UNIT_TESTS)

@@ -23,8 +23,7 @@ class Focus(browser.Browser):
     def test_the_focus_stays_or_moves_to_a_neighbour(self) -> None:
         folder = self.page(3)
         seen = self.see("focusPlaces", program("pseudo-cluster"), "-C", folder)
-        self.assertEqual([seen[step] for step in ("killLeader", "start", "live", "kill", "restart", "traffic")],
-                         ["Kill the leader", "#why", "Glossary", "Close", "Restart", "Stop traffic"])
+        self.check_recorded("focus-places", [f"{step}: {seen[step]}" for step in ("killLeader", "start", "live", "kill", "restart", "traffic")])
         for before, after in seen["lists"]:
             self.assertEqual(after, before)
         self.assertEqual(seen["click"], "#", "after a click, Space scrolls the page")
@@ -38,4 +37,4 @@ class Focus(browser.Browser):
         self.ok(folder, "kill", "leader")
         seen = self.see("sideColumn")
         self.assertEqual((len(seen["rows"]), seen["hidden"]), (2, []))
-        self.assertIn("/worker is missing", " ".join(seen["rows"]))
+        self.check_recorded("row-of-a-service", seen["rows"][:1])
