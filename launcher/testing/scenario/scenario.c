@@ -95,9 +95,17 @@ void scenario_call_end(json_t *call, int exit)
 
 /* --- starting --- */
 
-static char *report_path(const char *folder)
+/* The report stays open for scenario_read(), because `down` deletes the folder of a temporary ensemble. */
+static int report_fd = -1;
+
+/* Creates the empty report, and opens it. Returns false with *why on failure. */
+static bool create_report(const char *path, char **why)
 {
-    return xasprintf("%s/run/report.jsonl", folder);
+    if (!file_write(path, &(struct bytes){0}, why)) return false;
+
+    report_fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (report_fd < 0) *why = xasprintf("cannot read %s: %s", path, strerror(errno));
+    return report_fd >= 0;
 }
 
 static void enter_capture(const void *outputs)
@@ -108,8 +116,8 @@ static void enter_capture(const void *outputs)
 pid_t scenario_start(const struct script *script, const char *folder, pid_t pid_of_command,
                      const struct capture *outputs, char **why)
 {
-    char *report = report_path(folder), number[24] = "";
-    char **argv = file_write(report, &(struct bytes){0}, why) ? script_prepare(script, folder, why) : NULL;
+    char *report = xasprintf("%s/run/report.jsonl", folder), number[24] = "";
+    char **argv = create_report(report, why) ? script_prepare(script, folder, why) : NULL;
     pid_t pid = -1;
     if (argv) {
         if (pid_of_command) snprintf(number, sizeof number, "%ld", (long)pid_of_command);
@@ -163,9 +171,9 @@ struct scenario_results scenario_read(const struct script *script, const char *f
 {
     struct scenario_results r = {.assertions = json_array(), .exit = shell_exit};
     json_t *failures = json_array();
-    char *path = report_path(folder), *line = NULL;
+    char *line = NULL;
     size_t room = 0;
-    FILE *f = fopen(path, "r");
+    FILE *f = lseek(report_fd, 0, SEEK_SET) == 0 ? fdopen(dup(report_fd), "r") : NULL;
     while (f && getline(&line, &room, f) > 0) {
         json_t *record = json_loads(line, 0, NULL);
         bool is_failure = FIELD_HAS(record, scenario_failure_object, exit);
@@ -174,7 +182,6 @@ struct scenario_results scenario_read(const struct script *script, const char *f
     }
     if (f) fclose(f);
     free(line);
-    free(path);
 
     const json_t *first = json_array_get(failures, 0);
     if (first) {

@@ -87,6 +87,11 @@ class Rule(Case):
         tests = [line for line in tap if " - " in line]
         self.assertEqual((status, tests), (1, ["not ok 1 - serving = 8", "ok 2 - serving = 1", "not ok 3 - scenario.sh"]))
 
+    def test_a_failure_outlasts_down(self) -> None:
+        """`down` deletes the folder of the ensemble."""
+        status, tap, err = self.run_script(f"trap down EXIT\n{ASSERT} && restart 1\ntrue")
+        self.assertEqual((status, tap[0]), (1, "not ok 1 - serving = 9"), err)
+
 
 class Failure(Case):
     def test_the_first_one_is_named_with_its_line(self) -> None:
