@@ -399,7 +399,7 @@ const struct command cmd_wait = {
         "was away. "
         "If a process has no session, its PID selects its descendants. The wait warns about each process that has "
         "exited after a fault had cut its connection, and that has left ephemeral znodes. `wait clients` does not "
-        "wait for a first connection, and needs zkserver on all servers. It fails if the event log has "
+        "wait for a first connection, and refuses Apache ZooKeeper with TLS. It fails if the event log has "
         "deleted events of this test about a client that is no service.\n"
         "\n"
         "`wait services` judges all services, or only service:NAME. An exit fails if its status is not 0, if a "
