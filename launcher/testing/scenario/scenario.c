@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/xalloc.h"
@@ -23,6 +24,7 @@
 #include "os/screen.h"
 
 #define REPORT_VARIABLE "PSEUDO_CLUSTER_REPORT"
+#define REPORT_FD_VARIABLE "PSEUDO_CLUSTER_REPORT_FD"
 
 /* The record of a failed command. */
 struct scenario_failure_object {
@@ -37,12 +39,26 @@ struct scenario_failure_object {
 
 static bool is_call_about_servers;
 
+/* Returns a new descriptor of the report, or -1. If `down` has deleted the file, only the descriptor that the script
+ * has inherited leads to it. The script can have reused that number for a file of its own. */
+static int open_report(const char *path)
+{
+    int fd = open(path, O_WRONLY | O_APPEND | O_CLOEXEC);
+    const char *number = getenv(REPORT_FD_VARIABLE);
+    if (fd >= 0 || !number) return fd;
+
+    struct stat st;
+    const int inherited = atoi(number);
+    bool is_deleted_file = fstat(inherited, &st) == 0 && S_ISREG(st.st_mode) && st.st_nlink == 0;
+    return is_deleted_file ? dup(inherited) : -1;
+}
+
 /* Appends a record to the report, and frees it. */
 static void append(json_t *record)
 {
     const char *path = getenv(REPORT_VARIABLE), *tries = getenv(SCRIPT_TRY_VARIABLE);
     bool is_recorded = path && *path && !(tries && *tries);
-    int fd = is_recorded ? open(path, O_WRONLY | O_APPEND | O_CLOEXEC) : -1;
+    int fd = is_recorded ? open_report(path) : -1;
     if (fd >= 0) {
         char *dumped = json_dumps(record, JSON_COMPACT), *text = xasprintf("%s\n", dumped);
         /* A single write(), because several commands can run at the same time. */
@@ -108,9 +124,16 @@ static bool create_report(const char *path, char **why)
     return report_fd >= 0;
 }
 
-static void enter_capture(const void *outputs)
+/* Runs in the new process of the script's shell. */
+static void prepare_shell(const void *outputs)
 {
+    enum { LOWEST_FREE_FD = 10 }; /* scripts redirect the descriptors 0 to 9 */
     if (outputs) capture_enter(outputs);
+
+    char number[16];
+    const int fd = open_report(getenv(REPORT_VARIABLE));
+    snprintf(number, sizeof number, "%d", fcntl(fd, F_DUPFD, LOWEST_FREE_FD));
+    setenv(REPORT_FD_VARIABLE, number, 1);
 }
 
 pid_t scenario_start(const struct script *script, const char *folder, pid_t pid_of_command,
@@ -126,7 +149,7 @@ pid_t scenario_start(const struct script *script, const char *folder, pid_t pid_
         /* Standard output belongs to the command or the report. */
         pid = spawn(
             &(struct spawn){
-                .argv = argv, .out = STDERR_FILENO, .dies_with_parent = true, .prepare = enter_capture, .arg = outputs},
+                .argv = argv, .out = STDERR_FILENO, .dies_with_parent = true, .prepare = prepare_shell, .arg = outputs},
             why);
         script_argv_free(argv);
     }

@@ -92,6 +92,10 @@ class Rule(Case):
         status, tap, err = self.run_script(f"trap down EXIT\n{ASSERT} && restart 1\ntrue")
         self.assertEqual((status, tap[0]), (1, "not ok 1 - serving = 9"), err)
 
+    def test_a_failure_after_down_fails_the_run(self) -> None:
+        self.assertEqual(self.run_script("down\nwait serving --timeout 10ms && kill 1\ntrue")[0], 1)
+        self.assertEqual(self.run_script("down\ntry wait serving --timeout 10ms && kill 1\ntrue")[0], 0)
+
 
 class Failure(Case):
     def test_the_first_one_is_named_with_its_line(self) -> None:
