@@ -47,10 +47,16 @@ export function showStrip(episodes, shown) {
   const items = episodes.map((episode) => drawEpisode(episode, episode.key === shown?.key));
   if (items.length === list.children.length && items.every((item, i) => item.isEqualNode(list.children[i]))) return;
 
-  const hasKeyboardFocus = list.matches(":has(:focus-visible)"); // its entry must stay in view
+  const focusedKey = /** @type {?HTMLElement} */ (list.querySelector(":focus"))?.dataset.episode;
   list.replaceChildren(...items);
   const current = /** @type {?HTMLElement} */ (list.querySelector('[aria-current="true"]'));
-  if (current && !hasKeyboardFocus) list.scrollLeft = current.offsetLeft + (current.offsetWidth - list.clientWidth) / 2;
+  if (!current) return;
+  list.scrollLeft = current.offsetLeft + (current.offsetWidth - list.clientWidth) / 2;
+
+  // The focus stays on its entry, unless that entry has left the view.
+  const focused = items[episodes.findIndex(({ key }) => key === focusedKey)]?.getBoundingClientRect();
+  const view = list.getBoundingClientRect();
+  if (focused && (focused.left < view.left - 1 || focused.right > view.right + 1)) current.focus({ preventScroll: true });
 }
 
 /** Connects the strip.
