@@ -151,6 +151,17 @@ def exits_late():
     os._exit(int(os.environ.get("STATUS", "1")))
 
 
+def exits_after_next_check():
+    """Exits 2 s after the first check that follows the expiry of its session."""
+    expiry_of(connect()).wait()
+    checks = pathlib.Path(os.environ["TMPDIR"], "checks")
+    before = checks.read_text()
+    while checks.read_text() == before:
+        time.sleep(0.05)
+    time.sleep(2)
+    os._exit(1)
+
+
 def exits_checked():
     zk = connect()
     with contextlib.suppress(KazooException):

@@ -9,7 +9,7 @@ import wire
 from ensemble import wait_for
 from service_case import Case
 
-# usage: COUNT FLAGS. Each session creates one znode, and is abandoned.
+# usage: COUNT FLAGS. Each session creates one znode, and is abandoned. A last one creates the ephemeral /last, and then /done.
 LEAKING = """
 import os, signal, socket, struct, sys
 import wire
@@ -28,6 +28,12 @@ for first in range(0, int(sys.argv[1]), 50):
     for link in batch:
         with link:
             link.recv(99)
+with socket.create_connection((host, int(port)), 30) as link:
+    link.sendall(framed(struct.pack(">iqiqi16s", 0, 0, 2000, 0, 16, b"")))
+    link.recv(99)
+    for path, flags in ("/last", wire.EPHEMERAL), ("/done", 0):
+        link.sendall(framed(struct.pack(">ii", 1, wire.CREATE) + wire.create(path, flags=flags)))
+        link.recv(99)
 signal.pause()
 """
 
@@ -53,8 +59,10 @@ class LostZnodes(Case):
         self.do("up 1 --fast --set maxClientCnxns=0 --set minSessionTimeout=2000")
         self.spawn("leak", (sys.executable, "-B", "-c", LEAKING, str(count), str(flags)), "--lazy",
                    "--cwd", str(pathlib.Path(page_service.__file__).parent))
-        self.do(f"wait znode /job-{count - 1} --timeout 50s")
-        self.do(f"wait expirations = {count} --timeout 50s")
+
+        # `wait expirations` needs each event, and a busy machine can lose some of this burst.
+        self.do("wait znode /done --timeout 50s")
+        self.do("wait znode /last = absent --timeout 50s")
         fields = pathlib.Path(f"/proc/{self.status(self.at)['supervisor']}/stat").read_text().rpartition(") ")[2].split()
         return int(fields[11]) + int(fields[12])
 

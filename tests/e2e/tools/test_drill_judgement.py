@@ -169,8 +169,9 @@ class Judgement(Case):
             self.assertEqual((lines["routine"]["ephemerals"], lines["session-expired"]["differences"][0]["found"]), (1, 0))
 
     def test_an_exit_soon_after_the_check_is_a_result_of_a_trial(self) -> None:
+        args = ["--check", 'echo >>"$TMPDIR/checks"', *service("exits-after-next-check")]
         last, before_restart, before_omitted = self.side_by_side(*(
-            functools.partial(self.drill, "session-expired" + more, "--check", "true", *service("exits-late"), code=1) for more in ("", ",quick-restart", ",read-lost")))
+            functools.partial(self.drill, "session-expired" + more, *args, code=1) for more in ("", ",quick-restart", ",read-lost")))
         for line in (last["session-expired"], before_restart["session-expired"], before_omitted["read-lost"]):
             self.assertEqual(line["result"], "failed")
             self.assertIn("exited with 1", line["summary"])
