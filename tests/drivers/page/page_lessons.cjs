@@ -68,12 +68,19 @@ module.exports = {
     await choose(page, 4);
     await answer(page, 3);
     await buttonOf(page, "Replay what happened").click();
-    const captions = await page.locator("#replay-at").evaluate((slider) => Array.from({ length: 201 }, (_, i) => {
-      slider.value = String(5 * i);
+    // The slider can skip an event that is shown briefly. The button for the next event stops at each one.
+    const captions = await page.locator("#replay-at").evaluate((slider) => {
+      slider.value = "0";
       slider.dispatchEvent(new Event("input"));
-      return document.getElementById("caption").textContent;
-    }));
-    return { captions: [...new Set(captions)], cut: await page.locator(".link.cut").count() };
+      const caption = document.getElementById("caption");
+      const shown = [];
+      while (!caption.matches(".result") && shown.length < 500) {
+        document.getElementById("replay-next").click();
+        shown.push(caption.textContent);
+      }
+      return shown;
+    });
+    return { captions, cut: await page.locator(".link.cut").count() };
   },
 
   /** Runs lesson 1, which ends without a quorum, and saves the incidents. Returns the output on the card, and the data of the file. */
