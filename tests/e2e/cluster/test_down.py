@@ -4,13 +4,14 @@ import json
 import os
 import pathlib
 import shutil
+import signal
 import socket
 import subprocess
 
 import harness
 import launcher_case
 import ownership_case
-from ensemble import ports, wait_for
+from ensemble import DEADLINE, ports, program, wait_for
 from everyday_case import read
 from zkserver_case import alive, zkserver
 
@@ -187,8 +188,14 @@ class Clean(ownership_case.Case):
 
     @harness.slow
     def test_no_command_leaves_a_file(self):
-        self.do("up 3 --fast --tls --hostnames", "cli create /a", "sessions --mark m", "save a", "traffic --for 100ms", "follow set /a b",
-                "certificate 1 revoked", "add", "remove 4", "ui --no-browser", "reset a", "kill all --power-loss", "down", "up 5", "down --clean")
+        self.do("up 3 --fast --tls --hostnames", "cli create /a", "sessions --mark m", "save a")
+        command = [program("pseudo-cluster"), "-C", self.c, "traffic", "--json", "--rate", "20", "--for", f"{DEADLINE}s"]
+        with subprocess.Popen(command, env=self.env, stdout=subprocess.PIPE) as traffic:
+            self.assertTrue(any(json.loads(sample)["operations"] for sample in traffic.stdout))
+            traffic.send_signal(signal.SIGINT)
+            traffic.communicate(timeout=DEADLINE)
+        self.do("follow set /a b", "certificate 1 revoked", "add", "remove 4", "ui --no-browser", "reset a", "kill all --power-loss", "down", "up 5",
+                "down --clean")
         self.assertEqual(self.paths(), set())
 
     def test_a_copy_of_the_cluster(self):
