@@ -711,7 +711,7 @@ const scenes = {
   async clients(page, folder, time, most, command, ...rest) {
     const ms = Number(time);
     const { execFileSync, spawn } = require("node:child_process");
-    const run = (...words) => execFileSync(command, [...rest, ...words], { encoding: "utf8" });
+    const run = (...words) => execFileSync(command, [...rest, ...words], { encoding: "utf8", maxBuffer: Infinity }); // the timeline has no fixed size
     const lines = (...words) => run(...words, "--json").trim().split("\n").filter(Boolean).map((line) => JSON.parse(line));
     const leaderNow = () => lines("status")[0].leader;
     const told = {};
