@@ -33,8 +33,8 @@
 
 /* Temporary save for importing a whole state. Users cannot choose this name. */
 #define IMPORTED ".import"
-/* Backup of the previous znodes while they are replaced in several steps. */
-#define FORMER "run/replaced.json"
+/* The stem of the backups of the previous znodes, while they are replaced in several steps. */
+#define FORMER "run/replaced"
 /* The side effects of installing a whole state. The argument names the exceptions. */
 #define RESTARTED "the restart of the servers has removed all faults and marks, and reset the counts of `assert`%s\n"
 enum { SESSION_MS = 30000, AUTHS_MOST = 16 };
@@ -68,6 +68,32 @@ static struct {
 
 /* --- JSON --- */
 
+/* Returns the path of the backup for an import of `file`; the caller frees it. The backup of a failed import can be the
+ * only copy of some znodes, so it is skipped, unless it is `file`. */
+static char *backup_path(const char *stem, const char *file)
+{
+    char *path = xasprintf("%s.json", stem);
+    for (int number = 2; access(path, F_OK) == 0 && !dir_same(file, path); number++) {
+        free(path);
+        path = xasprintf("%s.%d.json", stem, number);
+    }
+    return path;
+}
+
+/* Adds to *why how to restore `backup`, and names the first backup if that is another one. */
+static void advise_restoring(const struct cluster *cluster, const char *stem, const char *backup, char **why)
+{
+    char *first = xasprintf("%s.json", stem);
+    char *older = dir_same(first, backup) ? xstrdup("") : xasprintf(" (an earlier failed import has left %s)", first);
+    char *told =
+        advice_after(xasprintf("%s; the previous znodes were saved to %s%s; restore them", *why, backup, older),
+                     advice_new(cluster->call, "import --replace %s", backup));
+    free(older);
+    free(first);
+    free(*why);
+    *why = told;
+}
+
 /* Replaces the znodes as a client, because servers that run Apache ZooKeeper cannot load a new state. The previous
  * znodes are exported first, and this backup is deleted after success. */
 static int replace_in_steps(struct file_import *job, struct zk *zk, char **why)
@@ -76,12 +102,11 @@ static int replace_in_steps(struct file_import *job, struct zk *zk, char **why)
     struct state s = {0};
     size_t n, left_out;
     if (sources_with_lineage(&sources, job->g, why) != 0) return EXIT_FAILED;
-    char *former = cluster_path(&sources.cluster, FORMER);
+    char *stem = cluster_path(&sources.cluster, FORMER), *former = backup_path(stem, job->file);
     const struct source *from = sources_newest(&sources, DISK_TO_COPY_TREE, true, why);
     int exit = from ? state_read(&s, from, STATE_NEWEST, why) : EXIT_FAILED;
     interrupt_note();
 
-    /* If the user restores the backup, it has the only copy of the znodes that a failed import has deleted. */
     const bool is_restoring = dir_same(job->file, former);
     if (!exit && !is_restoring) exit = znode_file_write(former, &s, from->name, "/", true, &n, &left_out, NULL, why);
     if (!exit) {
@@ -89,16 +114,13 @@ static int replace_in_steps(struct file_import *job, struct zk *zk, char **why)
         exit = import_znodes(&job->im, zk, &job->f, &job->rules, why);
         const struct import *im = &job->im;
         bool changed = im->created || im->changed || im->removed || im->unknown;
-        if (exit && (changed || is_restoring)) {
-            char *told = advice_after(xasprintf("%s; the previous znodes were saved to %s; restore them", *why, former),
-                                      advice_new(job->ensemble.cluster.call, "import --replace %s", former));
-            free(*why);
-            *why = told;
-        } else {
+        if (exit && (changed || is_restoring))
+            advise_restoring(&job->ensemble.cluster, stem, former, why);
+        else
             unlink(former);
-        }
     }
     free(former);
+    free(stem);
     state_free(&s);
     sources_free(&sources);
     return exit;

@@ -522,19 +522,23 @@ class Mixed(Case):
         former = os.path.join(folder, "run", "replaced.json")
         want = {znode["path"] for znode in self.many()}
 
-        # The second import is the advised restoration. Its failure must not replace the backup with a part of the znodes.
-        for source in self.file([{"path": "/new"}]), former:
+        # The user repeats the import, and then tries the restoration. Neither failure may replace the backup with a part of the znodes.
+        new = self.file(self.many(3 * MANY, "y"), "y.json")
+        for source, advised in (new, "replaced.json"), (new, "replaced.2.json"), (former, "replaced.json"):
             self.ok(folder, "kill", "leader", "--at", "quorum-acked")
             err = self.refused(folder, "import", "--replace", source, code=1)
-            self.assertRegex(err, r" 0 created, 0 changed, 0 removed.* unknown.* import --replace .*/run/replaced\.json")
             with open(former) as f:
                 self.assertEqual({znode["path"] for znode in json.load(f)["znodes"]}, want)
+            self.assertRegex(err, rf" 0 created, 0 changed, 0 removed.* unknown.* import --replace .*/run/{re.escape(advised)}")
+            self.assertIn("/run/replaced.json", err)
             self.ok(folder, "restart", "1,2")
             self.assertLess(self.lines(folder, "tree")[0]["znodes"], MANY)
 
         self.ok(folder, "import", "--replace", former)
         self.assertLessEqual(want, {row["path"] for row in self.lines(folder, "tree")[1:]})
         self.assertFalse(os.path.exists(former))
+        self.ok(folder, "down", "--clean")
+        self.assertFalse(os.path.exists(os.path.dirname(former)))
 
 
 @harness.slow

@@ -126,7 +126,7 @@ static const struct {
 
     {"run", "supervisor.pid up.lock control.sock pids owner made members topology.json attached.json zoo#.started"},
     {"run", "events.db events.db-wal events.db-shm events.db-journal hosts headless ui.json relayed"},
-    {"run", "conf-files ledger working-folders reset replaced.json requests requests.# output service"},
+    {"run", "conf-files ledger working-folders reset replaced.json replaced.#.json requests requests.# output service"},
     {"run", "failures report.html report.jsonl scenario.sh verbs.sh test.json why.txt"},
     {"run", "protocol clocks/ confs/ usage/"},
     {"run/clocks", "zoo# kdc wallclock.so"},
