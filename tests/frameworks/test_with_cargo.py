@@ -61,6 +61,7 @@ class Cargo(user_project.Case):
         first_and_calls = f"{first}pub fn calls() {{\nuse pseudo_cluster::typed::*;\nuse std::time::Duration;\n{calls}}}\n"  # calls() is only compiled
         own += PROVIDERS % user_project.always_example("rust", "rust,ignore")
         cls.write("tests/example.rs", f"{first_and_calls}{own}{shared}\nmod second {{ {first} }}\n#[test]\nfn adds_one_job() {{ {explored} }}\n")
+        cls.shell("cargo test --test example --no-run", seconds=1800)  # otherwise the first test compiles all crates within its own limit
 
     def test_service(self):
         for name, text in zip(("tests/worker.rs", "src/bin/worker.rs"), service_example("rust", "rust"), strict=False):

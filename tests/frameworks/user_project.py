@@ -72,10 +72,10 @@ class Case(harness.Case):
         cls.shell(replaced(example(fixture, "sh", heading), "/path/to/pseudo-cluster", str(cls.clone)))
 
     @classmethod
-    def shell(cls, commands, status=0):
+    def shell(cls, commands, status=0, seconds=600):
         """Runs commands in the project, and returns their output."""
         done = subprocess.run(["sh", "-ec", commands], cwd=cls.folder, env=cls.env, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                              stderr=subprocess.STDOUT, text=True, timeout=600, check=False)
+                              stderr=subprocess.STDOUT, text=True, timeout=seconds, check=False)
         assert done.returncode == status, f"{commands} exited with {done.returncode}:\n{done.stdout[-6000:]}"
         return done.stdout
 
