@@ -84,11 +84,14 @@ static char *backup_path(const char *stem, const char *file)
 static void advise_restoring(const struct cluster *cluster, const char *stem, const char *backup, char **why)
 {
     char *first = xasprintf("%s.json", stem);
-    char *older = dir_same(first, backup) ? xstrdup("") : xasprintf(" (an earlier failed import has left %s)", first);
-    char *told =
-        advice_after(xasprintf("%s; the previous znodes were saved to %s%s; restore them", *why, backup, older),
-                     advice_new(cluster->call, "import --replace %s", backup));
-    free(older);
+    char *purpose = dir_same(first, backup)
+                        ? xstrdup("restore them")
+                        : xasprintf("they can be incomplete, because an earlier import has failed too. The znodes from "
+                                    "before that import are in %s. To undo only this import",
+                                    first);
+    char *told = advice_after(xasprintf("%s; the previous znodes were saved to %s; %s", *why, backup, purpose),
+                              advice_new(cluster->call, "import --replace %s", backup));
+    free(purpose);
     free(first);
     free(*why);
     *why = told;

@@ -530,7 +530,7 @@ class Mixed(Case):
             with open(former) as f:
                 self.assertEqual({znode["path"] for znode in json.load(f)["znodes"]}, want)
             self.assertRegex(err, rf" 0 created, 0 changed, 0 removed.* unknown.* import --replace .*/run/{re.escape(advised)}")
-            self.assertIn("/run/replaced.json", err)
+            self.assertEqual((former in err, "incomplete" in err), (True, advised != "replaced.json"), err)
             self.ok(folder, "restart", "1,2")
             self.assertLess(self.lines(folder, "tree")[0]["znodes"], MANY)
 
