@@ -194,6 +194,7 @@ class Clean(ownership_case.Case):
             self.assertTrue(any(json.loads(sample)["operations"] for sample in traffic.stdout))
             traffic.send_signal(signal.SIGINT)
             traffic.communicate(timeout=DEADLINE)
+        self.assertEqual(traffic.returncode, 0)
         self.do("follow set /a b", "certificate 1 revoked", "add", "remove 4", "ui --no-browser", "reset a", "kill all --power-loss", "down", "up 5",
                 "down --clean")
         self.assertEqual(self.paths(), set())
