@@ -39,18 +39,25 @@ struct scenario_failure_object {
 
 static bool is_call_about_servers;
 
+/* Returns the number of a descriptor, and the identity of its file. The caller frees the text. */
+static char *describe_descriptor(int fd)
+{
+    struct stat st;
+    return fstat(fd, &st) == 0 ? xasprintf("%d %ju:%ju", fd, (uintmax_t)st.st_dev, (uintmax_t)st.st_ino) : xstrdup("");
+}
+
 /* Returns a new descriptor of the report, or -1. If `down` has deleted the file, only the descriptor that the script
  * has inherited leads to it. The script can have reused that number for a file of its own. */
 static int open_report(const char *path)
 {
     int fd = open(path, O_WRONLY | O_APPEND | O_CLOEXEC);
-    const char *number = getenv(REPORT_FD_VARIABLE);
-    if (fd >= 0 || !number) return fd;
+    const char *inherited = getenv(REPORT_FD_VARIABLE);
+    if (fd >= 0 || !inherited || !*inherited) return fd;
 
-    struct stat st;
-    const int inherited = atoi(number);
-    bool is_deleted_file = fstat(inherited, &st) == 0 && S_ISREG(st.st_mode) && st.st_nlink == 0;
-    return is_deleted_file ? dup(inherited) : -1;
+    char *present = describe_descriptor(atoi(inherited));
+    bool is_report = strcmp(present, inherited) == 0;
+    free(present);
+    return is_report ? dup(atoi(inherited)) : -1;
 }
 
 /* Appends a record to the report, and frees it. */
@@ -127,13 +134,13 @@ static bool create_report(const char *path, char **why)
 /* Runs in the new process of the script's shell. */
 static void prepare_shell(const void *outputs)
 {
-    enum { LOWEST_FREE_FD = 10 }; /* scripts redirect the descriptors 0 to 9 */
+    enum { LOWEST_FREE_FD = 57 }; /* scripts redirect descriptors with low or round numbers */
     if (outputs) capture_enter(outputs);
 
-    char number[16];
     const int fd = open_report(getenv(REPORT_VARIABLE));
-    snprintf(number, sizeof number, "%d", fcntl(fd, F_DUPFD, LOWEST_FREE_FD));
-    setenv(REPORT_FD_VARIABLE, number, 1);
+    char *inherited = describe_descriptor(fcntl(fd, F_DUPFD, LOWEST_FREE_FD));
+    setenv(REPORT_FD_VARIABLE, inherited, 1);
+    free(inherited);
 }
 
 pid_t scenario_start(const struct script *script, const char *folder, pid_t pid_of_command,
