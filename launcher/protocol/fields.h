@@ -175,6 +175,7 @@ struct result_line {
     int64_t unwritten; /* after `flush`: the number of events that the event log lacks */
     const char *write_error;
     bool undisturbed;
+    bool is_stopping; /* after `flush`: the cluster is stopping */
     json_t *reported; /* after `usage`: the ids of the servers that have written their reports */
     int64_t judged_us;    /* after `flush` and `heal --armed`: the time of the previous `heal --armed`, or 0 */
     json_t *deferred;     /* after the same: the earlier periods that need a verdict (struct fault_period) */

@@ -1,11 +1,13 @@
 """Tests the rule that decides whether a scenario has failed, the failure that `run` reports, and the `heal` after it."""
 import json
+import os
 import pathlib
 import re
 import shutil
 
 import harness
 import launcher_case
+from ensemble import program
 
 BASH, DASH, ZSH = "", "#!/bin/dash\n", "#!/bin/zsh\n"
 WAIT, ASSERT = "wait znode /none --timeout 10ms", "assert serving 9"
@@ -95,6 +97,19 @@ class Rule(Case):
     def test_a_failure_after_down_fails_the_run(self) -> None:
         self.assertEqual(self.run_script("down\nwait serving --timeout 10ms && kill 1\ntrue")[0], 1)
         self.assertEqual(self.run_script("down\ntry wait serving --timeout 10ms && kill 1\ntrue")[0], 0)
+
+    def test_down_is_the_normal_end_of_every(self) -> None:
+        """The server hangs at its third start, so `down` interrupts the second run."""
+        hang = 'echo >>"$at/starts"; [ $(wc -l <"$at/starts") -lt 3 ] || { echo >"$at/hangs"; exec sleep 100; }'
+        os.mkfifo(pathlib.Path(self.folder, "hangs"))
+        self.replace_server(f'at="{self.folder}"\n{hang}\nexec "{program("zkserver")}" "$@"')
+        status, _, err = self.run_script("every 100ms restart 1 &\nread <hangs\ndown\nwait $!")
+        self.assertEqual(status, 0, err)
+
+    def test_a_file_of_the_script_gets_no_record(self) -> None:
+        self.assertEqual(self.run_script(f"exec 10>lock\ndown\n{WAIT} && true\ntrue")[0], 1)
+        self.run_script(f'number=${{PSEUDO_CLUSTER_REPORT_FD%% *}}\neval "exec $number<>mine"\nrm mine\ndown\n{WAIT} || cat /dev/fd/$number >seen')
+        self.assertEqual(pathlib.Path(self.folder, "seen").read_text(), "")
 
 
 class Failure(Case):

@@ -123,6 +123,7 @@ bool op_at_once(struct op *o)
 static bool begin_flush(struct op *o, const json_t *request)
 {
     FIELD_SET(o->fields, result_line, judged_us, o->supervisor->judged_us);
+    if (o->supervisor->ending) FIELD_SET(o->fields, result_line, is_stopping, true);
     FIELD_SET(o->fields, result_line, endings, endings_json(o->supervisor));
     bool has_deferred = json_array_size(o->supervisor->deferred) > 0;
     if (has_deferred) FIELD_SET(o->fields, result_line, deferred, json_copy(o->supervisor->deferred));
