@@ -65,6 +65,7 @@ class Start(Case):
         self.spawn("a", sample("a"))
         self.assert_green()
 
+    @needs.SOCK_DIAG.required
     def test_an_exit_with_0_before_any_session_fails(self):
         message = self.fails(1, "spawn a -- echo usage")
         self.assertIn("| usage", message)
@@ -74,6 +75,7 @@ class Start(Case):
         self.spawn("b", (program("pseudo-cluster"), "cli", "ls", "/"))
         self.assert_green()
 
+    @needs.SOCK_DIAG.required
     def test_a_session_outside_the_service_turns_that_failure_into_a_warning(self):
         pathlib.Path(self.folder, "seed.json").write_text('{"/a": "x"}')
         self.assertIn("--lazy", self.fails(0, "spawn seed --", program("pseudo-cluster"), "import", "seed.json"))

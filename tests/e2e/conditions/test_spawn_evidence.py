@@ -9,6 +9,7 @@ import struct
 import sys
 
 import harness
+import needs
 from ensemble import program, wait_for
 from service_case import IDLE, Case, sample
 
@@ -25,6 +26,7 @@ class Reset(Case):
     def end_test(self, code: int) -> str:
         return self.fails(code, "heal --armed")
 
+    @needs.SOCK_DIAG.required
     def test_a_service_needs_a_new_session(self) -> None:
         self.spawn("a", sample("a", "give-up"))
         self.do("reset")
@@ -34,6 +36,7 @@ class Reset(Case):
         self.do("stop service:a")
         self.assert_green()
 
+    @needs.SOCK_DIAG.required
     def test_an_import_that_restarts_the_servers(self) -> None:
         self.spawn("a", sample("a", "finish"))
         path = os.path.join(self.at, "versions.json")
@@ -52,6 +55,7 @@ class Reset(Case):
             self.do("wait znode /a")
         self.assert_green()
 
+    @needs.SOCK_DIAG.required
     def test_an_earlier_exit_still_fails(self) -> None:
         self.spawn("a", sample("a", "finish"))
         self.do("drop-clients all")
@@ -60,6 +64,7 @@ class Reset(Case):
         self.do("reset")
         self.assertRegex(self.end_test(1), "(?s)exited with 0.*drop-clients")
 
+    @needs.SOCK_DIAG.required
     def test_an_exit_behind_a_block_still_fails(self) -> None:
         self.spawn("a", ("sh", "-c", '"$@"; true', "sh", *sample("a", "give-up")))
         pid = self.done(self.at, "sessions")["pid"]
@@ -101,6 +106,7 @@ class Reset(Case):
                     self.do(command)
                 self.end_test(0)
 
+    @needs.SOCK_DIAG.required
     def test_a_later_command_makes_the_reset_a_fault(self) -> None:
         for command in "assert ephemerals = 0", "wait znode /", "wait clients", "snapshot 1":
             with self.subTest(command):
@@ -118,6 +124,7 @@ class Reset(Case):
             self.do(command)
         self.end_test(0)
 
+    @needs.SOCK_DIAG.required
     def test_a_shared_service_must_survive_a_final_reset(self) -> None:
         self.spawn("a", sample("a", "finish"))
         self.do("heal --armed --defer module")
@@ -127,6 +134,7 @@ class Reset(Case):
         self.assertIn("exited with 0", self.fails(1, "heal --armed --scope module"))
 
     @harness.slow
+    @needs.SOCK_DIAG.required
     def test_an_attempt_to_reconnect_suffices_before_a_final_reset(self) -> None:
         """The first service tries to resume its session after the reset, and then exits. The second one never tries."""
         self.spawn("a", sample("a", "resume"))
@@ -158,6 +166,7 @@ class Pruning(Case):
                     link.recv(99)
 
     @harness.slow
+    @needs.SOCK_DIAG.required
     def test_the_sessions_of_services_outlast_their_events(self) -> None:
         self.at = self.cluster("many")
         self.do("up 1 --fast --set maxClientCnxns=0")
@@ -176,6 +185,7 @@ class Pruning(Case):
         self.do("reset")
         self.do("wait clients")
 
+    @needs.SOCK_DIAG.required
     def test_a_loss_outlasts_the_events_of_its_fault(self) -> None:
         """It deletes the events as the log does, because 50,000 events about the ensemble would take minutes."""
         self.spawn("a", sample("a", "give-up"))
@@ -187,6 +197,7 @@ class Pruning(Case):
         self.assertEqual(services_in(self.fails(5, "wait services", *SOON)), {"a"})
 
     @harness.slow
+    @needs.SOCK_DIAG.required
     def test_a_service_with_more_closed_sessions_than_are_kept(self) -> None:
         probes = ("import sample_service as s\nfor _ in range(2200): s.connect(None).close_session()\n"
                   "s.main('a', 'give-up')")
