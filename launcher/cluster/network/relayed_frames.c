@@ -123,7 +123,7 @@ static void take_reply(struct relayed_frames *f, struct slice frame)
 {
     enum { REPLY_HEADER_BYTES = 16 };
     const struct slice first = bytes_slice(&f->unanswered);
-    if (!first.p || first.len == 0 || frame.len < REPLY_HEADER_BYTES) return;
+    if (!first.p || first.len == 0 || !frame.p || frame.len < REPLY_HEADER_BYTES) return;
     if (be32_get(frame.p) != be32_get(first.p)) return;
 
     int32_t op = (int32_t)be32_get(first.p + 4);

@@ -264,11 +264,10 @@ static int64_t find_limit_us(const struct strike *strike, const struct waiting *
     return until_us;
 }
 
-/* Returns true if the wait for the routine continues. until_us: its limit. The sampler is complete. */
+/* Returns true if the wait for a routine with differences continues. until_us: its limit. The sampler is complete. */
 static bool awaits_routine(const struct sampler *s, int64_t until_us, struct waiting *w,
                            const struct trial_judgement *j)
 {
-    if (j->differences.n == 0) return false;
     if (s->at_us < until_us || s->samples[0].at_us <= j->checked_us) return true;
 
     /* A session counts from its second look. So a surplus that has begun before the limit is in each sample after the
@@ -321,7 +320,7 @@ static bool judge_look(const struct strike *strike, struct waiting *w, struct tr
     if (s->samples[s->n_samples - 1].at_us <= j->checked_us) return false;
 
     int64_t until_us = find_limit_us(strike, w, j);
-    if (awaits_routine(s, until_us, w, j)) {
+    if (j->differences.n > 0 && awaits_routine(s, until_us, w, j)) {
         const struct routine_item *item = j->differences.all[0].item;
         testbed_report_step(t, "%s: waiting for the routine (%s%s%s)", title, routine_rule_name(item->rule),
                             *item->key ? " " : "", item->key);
