@@ -132,13 +132,15 @@ module.exports = {
     seen.restart = await focused(page);
     await page.keyboard.press("Escape");
 
+    // The strip scrolls to its newest entry. The first entry can leave the view, and would then pass on the focus.
     seen.lists = [];
-    for (const [i, selector] of ["#incidents .replay", "#episodes button", '#znodes [data-path="/zookeeper"] summary'].entries()) {
+    for (const [i, selector] of ["#incidents .replay", "#episodes li:nth-child(4) button", '#znodes [data-path="/zookeeper"] summary'].entries()) {
       const control = await page.locator(selector).first().elementHandle();
       await page.locator(selector).first().focus();
       const before = await focused(page);
       runner(launcher)(`cli create /new${i}`);
       runner(launcher)(`slow 1 --delay ${i + 1}ms`);
+      await page.locator("#episodes", { hasText: `--delay ${i + 1}ms` }).waitFor();
       await page.waitForFunction((node) => !node.isConnected, control);
       seen.lists.push([before, await focused(page)]);
     }
