@@ -94,8 +94,8 @@ module.exports = {
 
     await leaveViews(page);
     run("kill leader");
-    await page.locator("#latest button").waitFor();
-    await page.locator("#causes [data-words]").waitFor();
+    await page.locator("#latest button").first().waitFor();
+    await page.locator("#causes [data-words]").first().waitFor();
     await pressAll(page, "#latest, #why", () => leaveViews(page));
     await pressAll(page, "#stage, #election, #services, #strip, #happened, #data, footer", () => leaveViews(page));
     await pressAll(page, "#stage", () => reach(page, "#replay", page.locator("#incidents .replay").first()));
