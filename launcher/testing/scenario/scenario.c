@@ -47,7 +47,7 @@ static char *describe_descriptor(int fd)
 }
 
 /* Returns a new descriptor of the report, or -1. If `down` has deleted the file, only the descriptor that the script
- * has inherited leads to it. The script can have reused that number for a file of its own. */
+ * has inherited leads to it. The script may use that number for another file. */
 static int open_report(const char *path)
 {
     int fd = open(path, O_WRONLY | O_APPEND | O_CLOEXEC);
@@ -134,11 +134,13 @@ static bool create_report(const char *path, char **why)
 /* Runs in the new process of the script's shell. */
 static void prepare_shell(const void *outputs)
 {
-    enum { LOWEST_FREE_FD = 57 }; /* scripts redirect descriptors with low or round numbers */
+    /* Scripts redirect descriptors with low or round numbers. A low limit of descriptors can forbid UNUSUAL_FD. */
+    enum { UNUSUAL_FD = 57, LOWEST_FREE_FD = 10 };
     if (outputs) capture_enter(outputs);
 
     const int fd = open_report(getenv(REPORT_VARIABLE));
-    char *inherited = describe_descriptor(fcntl(fd, F_DUPFD, LOWEST_FREE_FD));
+    const int copy = fcntl(fd, F_DUPFD, UNUSUAL_FD);
+    char *inherited = describe_descriptor(copy >= 0 ? copy : fcntl(fd, F_DUPFD, LOWEST_FREE_FD));
     setenv(REPORT_FD_VARIABLE, inherited, 1);
     free(inherited);
 }

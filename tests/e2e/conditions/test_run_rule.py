@@ -4,13 +4,15 @@ import os
 import pathlib
 import re
 import shutil
+import subprocess
 
 import harness
 import launcher_case
-from ensemble import program
+from ensemble import DEADLINE, program
 
 BASH, DASH, ZSH = "", "#!/bin/dash\n", "#!/bin/zsh\n"
 WAIT, ASSERT = "wait znode /none --timeout 10ms", "assert serving 9"
+EVERY_UNTIL_DOWN = "every 100ms restart 1 &\nread <hangs\ndown\nwait $!"
 OPPOSITE = "write `!=` or `= absent`"
 
 
@@ -98,13 +100,27 @@ class Rule(Case):
         self.assertEqual(self.run_script("down\nwait serving --timeout 10ms && kill 1\ntrue")[0], 1)
         self.assertEqual(self.run_script("down\ntry wait serving --timeout 10ms && kill 1\ntrue")[0], 0)
 
-    def test_down_is_the_normal_end_of_every(self) -> None:
-        """The server hangs at its third start, so `down` interrupts the second run."""
-        hang = 'echo >>"$at/starts"; [ $(wc -l <"$at/starts") -lt 3 ] || { echo >"$at/hangs"; exec sleep 100; }'
+    def hang_at_start(self, number: int) -> None:
+        """Lets the server hang at this start, and report that through the pipe `hangs`."""
+        hang = f'echo >>"$at/starts"; [ $(wc -l <"$at/starts") -lt {number} ] || {{ echo >"$at/hangs"; exec sleep 100; }}'
         os.mkfifo(pathlib.Path(self.folder, "hangs"))
         self.replace_server(f'at="{self.folder}"\n{hang}\nexec "{program("zkserver")}" "$@"')
-        status, _, err = self.run_script("every 100ms restart 1 &\nread <hangs\ndown\nwait $!")
+
+    def test_down_is_the_normal_end_of_every(self) -> None:
+        self.hang_at_start(3)
+        status, _, err = self.run_script(EVERY_UNTIL_DOWN)
         self.assertEqual(status, 0, err)
+
+    def test_every_fails_if_down_interrupts_its_first_run(self) -> None:
+        """The fault has never finished, so nothing was tested."""
+        self.hang_at_start(2)
+        self.assertEqual(self.run_script(EVERY_UNTIL_DOWN)[0], 1)
+
+    def test_a_failure_after_down_fails_the_run_with_few_descriptors(self) -> None:
+        script = self.write("few.sh", f"down\n{WAIT} && true\ntrue\n")
+        command = ["sh", "-c", 'ulimit -n 50; exec "$@"', "sh", program("pseudo-cluster"), "run", "-n", "1", "--faults", script]
+        done = subprocess.run(command, env=self.env, capture_output=True, text=True, timeout=DEADLINE, check=False)
+        self.assertEqual(done.returncode, 1, done.stderr)
 
     def test_a_file_of_the_script_gets_no_record(self) -> None:
         self.assertEqual(self.run_script(f"exec 10>lock\ndown\n{WAIT} && true\ntrue")[0], 1)
